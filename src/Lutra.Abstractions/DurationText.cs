@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 
-namespace Lutra;
+namespace Lutra.Abstractions;
 
 /// <summary>Parses numbers with units, such as <c>1h30m</c>, <c>5s</c> or <c>100ms</c>, up to a hundred years.</summary>
 internal static class DurationText

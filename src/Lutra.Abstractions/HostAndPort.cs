@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Lutra;
+namespace Lutra.Abstractions;
 
 /// <summary>
 /// An address such as "host:port", ":port" (localhost) or "[::1]:port". All such addresses are split here; callers decide which hosts and

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Lutra.Abstractions.Transactions;
 
 namespace Lutra;
 

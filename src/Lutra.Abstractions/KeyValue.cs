@@ -1,3 +1,5 @@
+using Lutra.Abstractions.Values;
+
 namespace Lutra;
 
 /// <summary>One version of a key.</summary>

@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
+using Lutra.Abstractions;
+using Lutra.Abstractions.Watches;
 
 namespace Lutra;
 

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace Lutra;
+namespace Lutra.Abstractions;
 
 /// <summary>
 /// Reads a range in key order, page by page. The number of keys in a page adapts to their size, and is halved if the store refuses a

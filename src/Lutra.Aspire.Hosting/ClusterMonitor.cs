@@ -1,7 +1,7 @@
 using Aspire.Hosting.ApplicationModel;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace Aspire.Hosting;
+namespace Lutra.Aspire.Hosting;
 
 /// <summary>Derives the state, the health and the console link of a cluster from its nodes.</summary>
 internal sealed class ClusterMonitor(LutraResource cluster, ResourceNotificationService notifications) : IHealthCheck

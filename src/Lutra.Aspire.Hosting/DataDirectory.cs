@@ -1,4 +1,6 @@
-namespace Aspire.Hosting;
+using Aspire.Hosting;
+
+namespace Lutra.Aspire.Hosting;
 
 /// <summary>The directory of a cluster, with a subdirectory for each node: the user's, or a temporary one that ends with the app host.</summary>
 internal sealed class DataDirectory : IDisposable

@@ -1,3 +1,5 @@
+using Lutra.Aspire.Hosting;
+
 namespace Aspire.Hosting.ApplicationModel;
 
 /// <summary>A Lutra cluster. Each node is a resource of its own, named after the cluster: <c>store-1</c>, <c>store-2</c>.</summary>

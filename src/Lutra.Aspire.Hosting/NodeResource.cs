@@ -1,6 +1,7 @@
+using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
 
-namespace Aspire.Hosting;
+namespace Lutra.Aspire.Hosting;
 
 /// <summary>One process of <c>lutra serve</c>.</summary>
 internal sealed class NodeResource(LutraResource cluster, int id, string workingDirectory) : ExecutableResource($"{cluster.Name}-{id}", "dotnet", workingDirectory)

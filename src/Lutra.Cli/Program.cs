@@ -1,9 +1,9 @@
 using Lutra.Cli;
-using Lutra.Cli.Bench.Kubernetes;
-using Lutra.Cli.Etcd;
+using Lutra.Cli.Commands.Bench.Kubernetes;
+using Lutra.Cli.Commands.Etcd;
+using Lutra.Cli.Commands.Serve;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Cli.Serve;
 using Lutra.Cli.Supervision;
 
 if (args is [GuardProcess.Argument] && !OperatingSystem.IsWindows())

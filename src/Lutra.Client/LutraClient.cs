@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
+using Lutra.Abstractions.Failures;
 using Lutra.Client.Grpc;
 using Lutra.Client.Login;
 using Lutra.Client.Rest;

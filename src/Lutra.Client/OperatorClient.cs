@@ -1,10 +1,11 @@
 using System.Net;
 using System.Text.Json;
+using Lutra.Abstractions.Values;
 using Lutra.Client.Connections;
 using Lutra.Client.Login;
 using Lutra.Client.Rest;
 using Lutra.Client.Retry;
-using Lutra.Protocol;
+using Lutra.Protocol.Operators;
 using Lutra.Tls;
 
 namespace Lutra.Client;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Lutra.Abstractions;
 using Microsoft.Extensions.Configuration;
 
 namespace Lutra.Extensions.Hosting;

@@ -1,5 +1,7 @@
 using Lutra.Hosting;
 using Lutra.Node;
+using Lutra.Node.Api.Audit;
+using Lutra.Node.Model.Options;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -26,7 +28,7 @@ internal sealed class HostedNode : IHostedLifecycleService, IAsyncDisposable, ID
         this.lifetime = lifetime;
         logger = logging.CreateLogger("Lutra.Node");
         var options = settings.ToOptions() with { Mode = settings.ClientAddress is null ? NodeMode.Embedded : NodeMode.Hosted };
-        var audit = logging.CreateLogger(Lutra.Node.Api.AuditLog.Category);
+        var audit = logging.CreateLogger(AuditLog.Category);
         host = new LutraHost(
             settings.InMemory ? options.WithLeaseTime(time) : options,
             happened => (happened.IsAudit ? audit : logger).Event(happened));

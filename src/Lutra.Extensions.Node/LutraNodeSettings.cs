@@ -1,6 +1,6 @@
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 using Lutra.Tls;
-using NodeAddress = Lutra.Node.PeerAddress;
+using NodeAddress = Lutra.Node.Model.PeerAddress;
 
 namespace Lutra;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Lutra.Hosting;
-using Lutra.Protocol;
+using Lutra.Protocol.Operators;
 using Lutra.Server.Doctor;
 using Lutra.Server.Logging;
 using Microsoft.Extensions.Logging;

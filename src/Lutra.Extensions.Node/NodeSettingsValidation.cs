@@ -1,5 +1,6 @@
 using Lutra.Hosting;
-using Lutra.Node;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 using Microsoft.Extensions.Options;
 
 namespace Lutra.Extensions.Node;

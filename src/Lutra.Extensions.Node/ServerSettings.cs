@@ -1,4 +1,5 @@
 using System.Net;
+using Lutra.Abstractions;
 using Lutra.Server;
 using Lutra.Server.Diagnostics;
 using Lutra.Server.Tls;

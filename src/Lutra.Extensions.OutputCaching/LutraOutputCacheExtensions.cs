@@ -1,5 +1,6 @@
 using Lutra;
 using Lutra.Extensions.Hosting;
+using Lutra.Extensions.Hosting.Caching;
 using Lutra.Extensions.OutputCaching;
 using Microsoft.AspNetCore.OutputCaching;
 using Microsoft.Extensions.DependencyInjection.Extensions;

@@ -1,5 +1,6 @@
 using Lutra.Keyspace.Auth;
-using Lutra.Node;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Model.Options;
 using Lutra.Server.Rest.Health;
 
 namespace Lutra.Hosting;

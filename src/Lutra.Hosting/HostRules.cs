@@ -1,7 +1,8 @@
 using System.Text;
 using Lutra.Hosting.Following;
-using Lutra.Node;
-using Lutra.Node.Api;
+using Lutra.Node.Api.Handlers;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 using Lutra.Server.Port;
 
 namespace Lutra.Hosting;

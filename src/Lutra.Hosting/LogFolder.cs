@@ -1,4 +1,4 @@
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 using Lutra.Storage.Files;
 
 namespace Lutra.Hosting;

@@ -1,7 +1,8 @@
 using Lutra.Hosting.Etcd;
 using Lutra.Hosting.Following;
 using Lutra.Node;
-using Lutra.Node.Api;
+using Lutra.Node.Api.Host;
+using Lutra.Node.Model.Options;
 using Lutra.Server;
 using Lutra.Server.Doctor;
 using Lutra.Server.Port;

@@ -1,5 +1,6 @@
 using Lutra.Keyspace.Auth;
 using Lutra.Node;
+using Lutra.Node.Model.Options;
 
 namespace Lutra.Hosting;
 

@@ -1,5 +1,6 @@
 using Lutra.Lab.World;
 using Lutra.Raft;
+using Lutra.Raft.Roles;
 
 namespace Lutra.Lab;
 

@@ -1,3 +1,6 @@
+using Lutra.Raft.Log;
+using Lutra.Raft.Roles;
+
 namespace Lutra.Raft;
 
 /// <summary>
@@ -165,7 +168,7 @@ public sealed class RaftNode
     /// Starts an election at the next tick, as if the election timeout had passed. For a voter that is alone in its configuration, or whose
     /// driver knows that there is no leader. Ignored on leaders and non-voters, and if a leader is heard before that tick.
     /// </summary>
-    public void Campaign() => state.CampaignRequested = state.Role is not Raft.Leader && state.MayCampaign;
+    public void Campaign() => state.CampaignRequested = state.Role is not Roles.Leader && state.MayCampaign;
 
     /// <summary>
     /// The connection to <paramref name="peer"/> was closed and a new one refused, so its process has ended. If it led, this node starts an

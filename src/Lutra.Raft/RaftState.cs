@@ -1,3 +1,13 @@
+using Lutra.Raft.Coverage;
+using Lutra.Raft.Driver;
+using Lutra.Raft.Elections;
+using Lutra.Raft.Log;
+using Lutra.Raft.Membership;
+using Lutra.Raft.Messages;
+using Lutra.Raft.Quorum;
+using Lutra.Raft.Replication;
+using Lutra.Raft.Roles;
+
 namespace Lutra.Raft;
 
 /// <summary>

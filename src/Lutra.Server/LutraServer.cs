@@ -1,4 +1,5 @@
-using Lutra.Node.Api;
+using Lutra.Node.Api.Host;
+using Lutra.Node.Model.Options;
 using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Diagnostics;
@@ -72,7 +73,7 @@ public sealed class LutraServer : IAsyncDisposable
     {
         if (node is LutraNode { Options: var limits })
             options = options with { Rest = options.Rest.For(limits), Etcd = options.Etcd.For(limits) };
-        var names = (node as LutraNode)?.Options.Names ?? Node.OptionNames.Embedded;
+        var names = (node as LutraNode)?.Options.Names ?? OptionNames.Embedded;
         var addresses = ServerAddresses.Of(options, names);
         var address = addresses.First;
 

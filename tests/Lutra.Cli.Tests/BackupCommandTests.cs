@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Lutra.Cli.Output;
 using Lutra.Cli.Tests.BadInput;
 using Lutra.Node.Backup;
+using Lutra.Node.Backup.Tools;
 
 namespace Lutra.Cli.Tests;
 

@@ -1,3 +1,5 @@
+using Lutra.Node.Model.Options;
+
 namespace Lutra.Cli.Tests;
 
 public sealed class ByteSizeTests

@@ -1,5 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
-using Lutra.Cli.Certificates;
+using Lutra.Cli.Commands.Certificates;
 using Lutra.Cli.Tests.BadInput;
 
 namespace Lutra.Cli.Tests;

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
-using Lutra.Cli.Help;
+using Lutra.Cli.Commands.Help;
 
 namespace Lutra.Cli.Tests;
 

@@ -1,6 +1,6 @@
 using Lutra.Cli.Client;
 using Lutra.Cli.Output;
-using Lutra.Protocol;
+using Lutra.Protocol.Operators;
 
 namespace Lutra.Cli.Tests;
 

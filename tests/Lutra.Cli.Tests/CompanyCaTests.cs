@@ -1,7 +1,7 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Lutra.Cli.Certificates;
+using Lutra.Cli.Commands.Certificates;
 using Lutra.Cli.Tests.BadInput;
 using Lutra.Tls;
 

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Lutra.Cli.Help;
+using Lutra.Cli.Commands.Help;
 
 namespace Lutra.Cli.Tests;
 

@@ -1,8 +1,8 @@
-using Lutra.Cli.Etcd;
-using Lutra.Cli.Serve;
+using Lutra.Cli.Commands.Etcd;
+using Lutra.Cli.Commands.Serve;
 using Lutra.Hosting;
-using Lutra.Node.Hosting;
-using Lutra.Node.Restore;
+using Lutra.Node.Backup.Restore;
+using Lutra.Node.Backup.Tools;
 
 namespace Lutra.Cli.Tests;
 

@@ -1,5 +1,6 @@
-using Lutra.Cli.Etcd;
-using Lutra.Cli.Serve;
+using Lutra.Cli.Commands.Etcd;
+using Lutra.Cli.Commands.Serve;
+using Lutra.Node.Model.Options;
 using Microsoft.Extensions.Logging;
 
 namespace Lutra.Cli.Tests;
@@ -218,7 +219,7 @@ public sealed class EtcdFlagTests : IDisposable
     {
         var options = Options("--wal-dir=/fast --log-outputs=stdout,/var/log/etcd.log --debug --heartbeat-interval=50");
         Assert.Equal(
-            ("/fast", "stdout /var/log/etcd.log"), (options.Node.Get(Node.OptionTable.LogDir), string.Join(' ', options.Log.Outputs)));
+            ("/fast", "stdout /var/log/etcd.log"), (options.Node.Get(OptionTable.LogDir), string.Join(' ', options.Log.Outputs)));
         Assert.Equal((LogLevel.Debug, 50, false), (options.Log.Level, options.Node.HeartbeatIntervalMillis, options.Interactive));
         Assert.Equal(["stderr"], Options("--log-outputs=default,systemd/journal").Log.Outputs);
     }

@@ -1,5 +1,6 @@
-using Lutra.Cli.Etcd;
-using Lutra.Cli.Serve;
+using Lutra.Cli.Commands.Etcd;
+using Lutra.Cli.Commands.Serve;
+using Lutra.Node.Model.Options;
 using Microsoft.Extensions.Logging;
 
 namespace Lutra.Cli.Tests;
@@ -20,7 +21,7 @@ public sealed class EtcdMeaningTests : IDisposable
         var options = Parse(string.Join(' ', EtcdFlags.All.Where(flag => !flag.IsSwitch).Select(flag => $"--{flag.Name}=")));
         Assert.Empty(options.Notes);
         Assert.Equal(("default", "default.etcd", "localhost:2379"), (options.Node.Label, options.Node.Directory, options.Api.Address));
-        Assert.Null(options.Node.Get(Node.OptionTable.LogDir));
+        Assert.Null(options.Node.Get(OptionTable.LogDir));
         Assert.True(options is { Tls: { Server: null, Peers: null }, Api.MetricsAddresses: [] });
     }
 

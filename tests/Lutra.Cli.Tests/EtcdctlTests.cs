@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Lutra.Cli.Etcd;
+using Lutra.Cli.Commands.Etcd;
 using Lutra.Cli.Tests.BadInput;
 
 namespace Lutra.Cli.Tests;

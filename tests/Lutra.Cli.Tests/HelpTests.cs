@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Lutra.Cli.Help;
+using Lutra.Cli.Commands.Help;
 using Lutra.Cli.Tests.BadInput;
 
 namespace Lutra.Cli.Tests;

@@ -1,7 +1,7 @@
 using System.IO.Compression;
 using System.Text;
+using Lutra.Cli.Commands.Transfer;
 using Lutra.Cli.Input;
-using Lutra.Cli.Transfer;
 
 namespace Lutra.Cli.Tests;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
-using Lutra.Cli.Certificates;
-using Lutra.Cli.Serve;
+using Lutra.Abstractions;
+using Lutra.Cli.Commands.Certificates;
+using Lutra.Cli.Commands.Serve;
 using Lutra.Cli.Settings;
 using Lutra.Cli.Tests.BadInput;
 

@@ -1,4 +1,4 @@
-using Lutra.Cli.Help;
+using Lutra.Cli.Commands.Help;
 
 namespace Lutra.Cli.Tests;
 

@@ -1,6 +1,6 @@
 using FsCheck;
 using FsCheck.Fluent;
-using Lutra.Cli.Bench;
+using Lutra.Cli.Commands.Bench;
 
 namespace Lutra.Cli.Tests;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Reflection;
-using Lutra.Cli.Transfer.FromEtcd;
+using Lutra.Cli.Commands.Transfer.FromEtcd;
 using Lutra.Client;
 
 namespace Lutra.Cli.Tests;

@@ -1,6 +1,7 @@
 using Lutra.Cli.Tests.BadInput;
 using Lutra.Cli.Tests.Bench;
 using Lutra.Hosting.Following;
+using Lutra.Node.Model.Options;
 
 namespace Lutra.Cli.Tests;
 
@@ -82,7 +83,7 @@ public sealed class LoginTests : IAsyncLifetime
     public async Task A_standby_logs_in_again_when_its_source_enables_authentication()
     {
         var settings = new FollowSettings(
-            [new Uri($"http://{served.Address}")], Tls: null, new("root", "secret"), TimeSpan.FromHours(1), Node.OptionNames.Serve);
+            [new Uri($"http://{served.Address}")], Tls: null, new("root", "secret"), TimeSpan.FromHours(1), OptionNames.Serve);
         using var member = new SourceMember(settings.Endpoints[0], settings);
         await ReadAsync();
         Assert.Equal(1, member.Logins);

@@ -2,11 +2,11 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.RegularExpressions;
 using Lutra.Cli.Client;
+using Lutra.Cli.Commands.Serve;
 using Lutra.Cli.Input;
-using Lutra.Cli.Serve;
 using Lutra.Cli.Settings;
 using Lutra.Cli.Tests.BadInput;
-using Lutra.Node.Backup;
+using Lutra.Node.Backup.Tools;
 using Lutra.Server.Port;
 
 namespace Lutra.Cli.Tests;

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Lutra.Cli.Client;
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 
 namespace Lutra.Cli.Tests;
 

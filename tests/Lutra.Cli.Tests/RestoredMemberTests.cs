@@ -1,5 +1,5 @@
-using Lutra.Cli.Etcd;
-using Lutra.Cli.Serve;
+using Lutra.Cli.Commands.Etcd;
+using Lutra.Cli.Commands.Serve;
 using Lutra.Cli.Tests.BadInput;
 
 namespace Lutra.Cli.Tests;

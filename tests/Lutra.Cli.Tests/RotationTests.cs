@@ -1,4 +1,4 @@
-using Lutra.Cli.Certificates;
+using Lutra.Cli.Commands.Certificates;
 using Lutra.Tls;
 
 namespace Lutra.Cli.Tests;

@@ -1,5 +1,5 @@
 using System.Text;
-using Lutra.Cli.Serve;
+using Lutra.Cli.Commands.Serve;
 using Lutra.Cli.Settings;
 
 namespace Lutra.Cli.Tests;

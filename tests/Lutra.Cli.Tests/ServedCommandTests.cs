@@ -1,4 +1,4 @@
-using Lutra.Cli.Etcd;
+using Lutra.Cli.Commands.Etcd;
 using Lutra.Cli.Output;
 using Lutra.Cli.Tests.BadInput;
 

@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Tests.BadInput;
-using Lutra.Keyspace;
+using Lutra.Keyspace.Model;
 
 namespace Lutra.Cli.Tests;
 

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using System.Text;
-using Lutra.Cli.Serve;
+using Lutra.Cli.Commands.Serve;
 
 namespace Lutra.Cli.Tests;
 

@@ -1,4 +1,4 @@
-using Lutra.Cli.Transfer.FromEtcd;
+using Lutra.Cli.Commands.Transfer.FromEtcd;
 
 namespace Lutra.Cli.Tests;
 

@@ -1,3 +1,5 @@
+using Lutra.Abstractions;
+
 namespace Lutra.Client.Tests;
 
 public sealed class RangePagerTests

@@ -1,4 +1,5 @@
 using System.Text;
+using Lutra.Abstractions.History;
 
 namespace Lutra.Extensions.Tests;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Lutra.Documents;
+using Lutra.Abstractions.Documents;
 using Microsoft.Extensions.Configuration;
 
 namespace Lutra.Extensions.Tests;

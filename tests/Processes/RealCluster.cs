@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Lutra.Abstractions.Values;
 using Lutra.Client;
 using Lutra.Tls;
 

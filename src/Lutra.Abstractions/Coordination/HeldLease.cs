@@ -1,3 +1,6 @@
+using Lutra.Abstractions.Coordination;
+using Lutra.Abstractions.Failures;
+
 namespace Lutra;
 
 /// <summary>

@@ -1,3 +1,5 @@
+using Lutra.Abstractions.Coordination;
+
 namespace Lutra;
 
 /// <summary>A lock that this program holds until it disposes or loses it.</summary>

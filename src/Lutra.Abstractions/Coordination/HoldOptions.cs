@@ -1,3 +1,5 @@
+using Lutra.Abstractions.Failures;
+
 namespace Lutra;
 
 /// <summary>How long a lock, a leadership or a lease outlives its process.</summary>

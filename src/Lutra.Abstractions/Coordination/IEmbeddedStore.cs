@@ -1,4 +1,4 @@
-namespace Lutra;
+namespace Lutra.Abstractions.Coordination;
 
 /// <summary>
 /// A store inside this process. After a crash it revokes the leases that the process held, instead of letting them expire.

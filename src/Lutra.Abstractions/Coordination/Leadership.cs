@@ -1,4 +1,6 @@
 using System.Text;
+using Lutra.Abstractions.Coordination;
+using Lutra.Abstractions.Failures;
 
 namespace Lutra;
 

@@ -1,4 +1,6 @@
-namespace Lutra;
+using Lutra.Abstractions.Threading;
+
+namespace Lutra.Abstractions.Coordination;
 
 /// <summary>
 /// Tells holders that their lease is overdue without using the thread pool. A starved pool stops renewals and timers alike, while the

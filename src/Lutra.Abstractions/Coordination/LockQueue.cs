@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
 
-namespace Lutra;
+namespace Lutra.Abstractions.Coordination;
 
 /// <summary>
 /// The entries of a lock or an election: keys <c>name/lease</c> that are attached to that lease (its id in hexadecimal), as etcd's clients

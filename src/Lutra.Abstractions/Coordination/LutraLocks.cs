@@ -1,3 +1,5 @@
+using Lutra.Abstractions.Coordination;
+
 namespace Lutra;
 
 /// <summary>

@@ -1,4 +1,6 @@
-namespace Lutra;
+using Lutra.Abstractions.Failures;
+
+namespace Lutra.Abstractions.Coordination;
 
 /// <summary>
 /// An entry in the <see cref="LockQueue"/> of a lock or an election. The entry with the lowest create revision holds the lock. Each other

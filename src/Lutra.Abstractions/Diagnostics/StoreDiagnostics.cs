@@ -1,7 +1,8 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using Lutra.Abstractions.Coordination;
 
-namespace Lutra;
+namespace Lutra.Abstractions.Diagnostics;
 
 /// <summary>
 /// Spans and durations of calls, named as OpenTelemetry's conventions for database clients say. Costs nothing while nobody listens.

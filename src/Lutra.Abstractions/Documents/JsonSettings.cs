@@ -4,7 +4,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 
-namespace Lutra.Documents;
+namespace Lutra.Abstractions.Documents;
 
 /// <summary>Settings as JSON, with the comments, trailing commas and byte order mark that appsettings.json may have.</summary>
 internal static partial class JsonSettings

@@ -1,4 +1,4 @@
-namespace Lutra.Documents;
+namespace Lutra.Abstractions.Documents;
 
 /// <summary>The names of a setting. Its path is its key without the prefix, such as <c>Mail/Host</c>.</summary>
 internal static class SettingNames

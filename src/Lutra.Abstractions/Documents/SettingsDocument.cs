@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Lutra.Documents;
+namespace Lutra.Abstractions.Documents;
 
 /// <param name="Path">The key without its prefix.</param>
 /// <param name="Source">See <see cref="SettingsNode.Scalar.Source"/>. A YAML alias has the source of its anchor.</param>

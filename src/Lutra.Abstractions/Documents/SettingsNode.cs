@@ -1,4 +1,4 @@
-namespace Lutra.Documents;
+namespace Lutra.Abstractions.Documents;
 
 /// <summary>Settings as a tree, whatever the format of their file.</summary>
 internal abstract record SettingsNode

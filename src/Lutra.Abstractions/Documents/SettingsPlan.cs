@@ -1,6 +1,7 @@
 using System.Text;
+using Lutra.Abstractions.Transactions;
 
-namespace Lutra.Documents;
+namespace Lutra.Abstractions.Documents;
 
 /// <summary>The writes that make a prefix match a document.</summary>
 internal sealed class SettingsPlan

@@ -1,4 +1,4 @@
-using Lutra.Documents;
+using Lutra.Abstractions.Documents;
 
 namespace Lutra;
 

@@ -2,8 +2,9 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
+using Lutra.Abstractions.Coordination;
 
-namespace Lutra.Documents;
+namespace Lutra.Abstractions.Documents;
 
 /// <summary>The settings under a prefix at one revision.</summary>
 internal sealed class StoredSettings

@@ -1,4 +1,6 @@
-namespace Lutra;
+using Lutra.Abstractions.Threading;
+
+namespace Lutra.Abstractions.Failures;
 
 /// <summary>
 /// The outcomes of one retry loop, and the rule for reporting them: a refusal is reported at once, and any other failure when no attempt

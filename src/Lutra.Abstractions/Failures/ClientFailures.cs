@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using Lutra.Abstractions.Values;
 
-namespace Lutra;
+namespace Lutra.Abstractions.Failures;
 
 /// <summary>The reported failures of one client's background work, for its health check, and where reports go. Thread-safe.</summary>
 internal sealed class ClientFailures

@@ -1,4 +1,6 @@
-namespace Lutra;
+using Lutra.Abstractions.Threading;
+
+namespace Lutra.Abstractions.Failures;
 
 /// <summary>
 /// Tells the user when one piece of work, such as a view or a job, keeps failing, and when it succeeds again. The work consists of retry

@@ -1,4 +1,7 @@
-namespace Lutra;
+using Lutra.Abstractions.Coordination;
+using Lutra.Abstractions.Diagnostics;
+
+namespace Lutra.Abstractions.Failures;
 
 /// <summary>
 /// Finds out that a store is frozen, as the source of a takeover is. Its watches stay open and look idle, while the changes go to its

@@ -1,4 +1,4 @@
-namespace Lutra;
+namespace Lutra.Abstractions.Failures;
 
 /// <summary>A client that retries within its calls. A lease or a probe can run out before such a call fails and gives its reason.</summary>
 internal interface IRemoteClient

@@ -1,4 +1,6 @@
-namespace Lutra;
+using Lutra.Abstractions.Transactions;
+
+namespace Lutra.Abstractions.History;
 
 /// <summary>Measures a page of an undo or a revert, which ends where its writes would no longer fit in one request.</summary>
 internal sealed class RevertPage

@@ -1,4 +1,4 @@
-namespace Lutra;
+namespace Lutra.Abstractions.History;
 
 /// <summary>What a revert or an undo does with one key.</summary>
 /// <param name="Difference">The key as it should be again, and as the accident left it.</param>

@@ -1,4 +1,6 @@
-namespace Lutra;
+using Lutra.Abstractions.Transactions;
+
+namespace Lutra.Abstractions.History;
 
 /// <summary>
 /// Carries out a page of a revert or an undo in one transaction, which compares that no key has changed since its step was decided.

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace Lutra;
+namespace Lutra.Abstractions.History;
 
 /// <summary>
 /// Recognizes the keys of state machines (docs/formats.md) in an undo or a revert. Their revisions are the order of the log, so writing

@@ -1,3 +1,5 @@
+using Lutra.Abstractions.Values;
+
 namespace Lutra;
 
 /// <summary>The part of a key that a condition looks at.</summary>

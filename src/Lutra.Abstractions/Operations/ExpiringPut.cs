@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Lutra;
+namespace Lutra.Abstractions.Operations;
 
 /// <summary>A put with a time to live, made of a grant and a put, for stores that have no such call.</summary>
 internal static class ExpiringPut

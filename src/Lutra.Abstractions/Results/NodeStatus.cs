@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Lutra.Abstractions.Values;
 
 namespace Lutra;
 

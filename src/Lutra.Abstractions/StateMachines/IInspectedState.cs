@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
+using Lutra.Abstractions.StateMachines.Json;
 
 namespace Lutra.StateMachines;
 

@@ -1,5 +1,10 @@
 using System.Text.Json;
-using Lutra.StateMachines;
+using Lutra.Abstractions.Diagnostics;
+using Lutra.Abstractions.StateMachines.Copy;
+using Lutra.Abstractions.StateMachines.Json;
+using Lutra.Abstractions.StateMachines.Log;
+using Lutra.Abstractions.StateMachines.Writing;
+using Lutra.Abstractions.Values;
 
 namespace Lutra;
 

@@ -1,6 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Lutra.Abstractions.StateMachines.Json;
+using Lutra.Abstractions.StateMachines.Log;
 using Lutra.StateMachines;
 
 namespace Lutra;

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.ExceptionServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Lutra.StateMachines;
+using Lutra.Abstractions.StateMachines.Json;
 
 namespace Lutra;
 

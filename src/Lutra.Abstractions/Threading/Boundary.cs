@@ -1,4 +1,4 @@
-namespace Lutra;
+namespace Lutra.Abstractions.Threading;
 
 /// <summary>
 /// Starts every thread, timer and work item of the libraries, and passes what escapes from them to their owner. Otherwise .NET would end

@@ -1,4 +1,4 @@
-namespace Lutra;
+namespace Lutra.Abstractions.Threading;
 
 /// <summary>An object that is its own work item of the thread pool, for paths that must not allocate.</summary>
 internal interface IPoolWork : IThreadPoolWorkItem

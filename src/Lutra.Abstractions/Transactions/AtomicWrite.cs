@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Lutra;
+namespace Lutra.Abstractions.Transactions;
 
 /// <summary>Writes more keys than a transaction has operations, as one revision or not at all, in Lutra and in etcd.</summary>
 /// <remarks>

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using System.Text;
+using Lutra.Abstractions.Operations;
 
-namespace Lutra;
+namespace Lutra.Abstractions.Transactions;
 
 /// <summary>
 /// A put with a time to live in a <see cref="Transaction"/>. Stores have no such operation, so the transaction first grants a lease for

@@ -2,6 +2,7 @@
 #define CONTRACTS_FULL
 
 using System.Diagnostics.Contracts;
+using Lutra.Abstractions.Transactions;
 
 namespace Lutra;
 

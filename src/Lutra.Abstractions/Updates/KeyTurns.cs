@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Lutra.Updates;
+namespace Lutra.Abstractions.Updates;
 
 /// <summary>Lets the updates of a key in one process run one after another, in the order of their arrival. Thread-safe.</summary>
 /// <remarks>Turns only prevent wasted attempts. The compare makes an update atomic, so a turn may be passed on at any time.</remarks>

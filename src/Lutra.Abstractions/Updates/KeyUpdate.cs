@@ -2,7 +2,8 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Lutra.Updates;
+using Lutra.Abstractions.Updates;
+using Lutra.Abstractions.Values;
 
 namespace Lutra;
 

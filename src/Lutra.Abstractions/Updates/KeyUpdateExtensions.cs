@@ -1,4 +1,6 @@
-using Lutra.Updates;
+using Lutra.Abstractions.Operations;
+using Lutra.Abstractions.Updates;
+using Lutra.Abstractions.Values;
 
 namespace Lutra;
 

@@ -1,7 +1,9 @@
 using System.Runtime.CompilerServices;
 using System.Text;
+using Lutra.Abstractions.Threading;
+using Lutra.Abstractions.Transactions;
 
-namespace Lutra.Updates;
+namespace Lutra.Abstractions.Updates;
 
 /// <summary>
 /// Runs one client's updates of several keys. A call whose keys are idle opens a queue and runs at once. A call that wants a key of a

@@ -1,6 +1,8 @@
 using System.Runtime.CompilerServices;
+using Lutra.Abstractions.Operations;
+using Lutra.Abstractions.Transactions;
 
-namespace Lutra.Updates;
+namespace Lutra.Abstractions.Updates;
 
 /// <summary>Runs one client's updates of single keys, each with a commit of its own. Thread-safe.</summary>
 internal sealed class SingleUpdates(ILutraClient client)

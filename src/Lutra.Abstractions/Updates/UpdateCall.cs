@@ -1,4 +1,4 @@
-namespace Lutra.Updates;
+namespace Lutra.Abstractions.Updates;
 
 /// <summary>One caller's update of several keys, and the outcome of its function's latest run.</summary>
 internal sealed class UpdateCall

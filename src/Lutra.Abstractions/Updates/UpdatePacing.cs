@@ -1,4 +1,7 @@
-namespace Lutra.Updates;
+using Lutra.Abstractions.Transactions;
+using Lutra.Abstractions.Values;
+
+namespace Lutra.Abstractions.Updates;
 
 /// <summary>
 /// Decides when a process waits, so that other processes get their turn at a busy key. Without it, the process that is nearest to the

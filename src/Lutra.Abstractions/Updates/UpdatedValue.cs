@@ -1,6 +1,8 @@
 using System.Text;
+using Lutra.Abstractions.Transactions;
+using Lutra.Abstractions.Values;
 
-namespace Lutra.Updates;
+namespace Lutra.Abstractions.Updates;
 
 /// <summary>The value that a key will have if an update commits.</summary>
 /// <param name="Bytes">Null if the key will not exist.</param>

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Text;
 using System.Text.Unicode;
 
-namespace Lutra;
+namespace Lutra.Abstractions.Values;
 
 /// <summary>Compares and prints the bytes and lists in records by their content. The compiler's own members go by reference.</summary>
 internal static class Content

@@ -5,7 +5,7 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Lutra;
+namespace Lutra.Abstractions.Values;
 
 /// <summary>
 /// Reads a collection that has no setter by replacing its elements. By default JSON skips it, and <c>Populate</c> would double its initial

@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Lutra;
+namespace Lutra.Abstractions.Values;
 
 /// <summary>Reads a document again with a plainer contract if a correction of <see cref="ReflectedJson"/> fails on it.</summary>
 internal static class JsonFallbacks

@@ -6,7 +6,7 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Lutra;
+namespace Lutra.Abstractions.Values;
 
 /// <summary>The JSON contracts of calls without a <see cref="JsonTypeInfo"/>: the defaults, except where they lose data silently.</summary>
 [RequiresUnreferencedCode(JsonExtensions.NeedsReflection), RequiresDynamicCode(JsonExtensions.NeedsReflection)]

@@ -1,4 +1,4 @@
-namespace Lutra;
+namespace Lutra.Abstractions.Values;
 
 /// <summary>Writes a user's text into a command line that a message advises.</summary>
 internal static class ShellWord

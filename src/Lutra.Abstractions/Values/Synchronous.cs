@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace Lutra;
+namespace Lutra.Abstractions.Values;
 
 /// <summary>Refuses an async function where its argument is valid only until it returns.</summary>
 internal static class Synchronous

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 
-namespace Lutra;
+namespace Lutra.Abstractions.Views;
 
 /// <summary>The views and caches that follow one client's store in this process, each with a watch of its own. Thread-safe.</summary>
 internal sealed class FollowerSet

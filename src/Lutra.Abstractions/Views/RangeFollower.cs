@@ -1,4 +1,8 @@
-namespace Lutra;
+using Lutra.Abstractions.Diagnostics;
+using Lutra.Abstractions.Failures;
+using Lutra.Abstractions.Watches;
+
+namespace Lutra.Abstractions.Views;
 
 /// <summary>
 /// Hands the keys of a range and then their changes to a copy in memory, and keeps proving how fresh that copy is. A silent watch proves

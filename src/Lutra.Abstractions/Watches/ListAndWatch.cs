@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using System.Text;
+using Lutra.Abstractions.Coordination;
+using Lutra.Abstractions.Failures;
 
-namespace Lutra;
+namespace Lutra.Abstractions.Watches;
 
 /// <summary>Lists a range and watches it from there. When the watch cannot continue, lists again and reports the difference.</summary>
 internal sealed class ListAndWatch(ILutraClient client, KeyRange range)

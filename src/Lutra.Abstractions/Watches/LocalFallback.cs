@@ -1,4 +1,6 @@
-namespace Lutra;
+using Lutra.Abstractions.Coordination;
+
+namespace Lutra.Abstractions.Watches;
 
 /// <summary>Lets a replica without a majority start from its own copy of the data.</summary>
 internal static class LocalFallback

@@ -1,4 +1,4 @@
-namespace Lutra;
+namespace Lutra.Abstractions.Watches;
 
 /// <summary>Lets the reader of a watch ask for its progress at once. A request may get lost, as during a reconnection.</summary>
 internal sealed class ProgressRequests

@@ -1,3 +1,6 @@
+using Lutra.Abstractions.Failures;
+using Lutra.Abstractions.Watches;
+
 namespace Lutra;
 
 /// <summary>What to watch.</summary>

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Lutra.Cli.Input;
 using Lutra.Client;
-using Lutra.Client.Login;
+using Lutra.Client.Tokens;
 
 namespace Lutra.Cli.Client;
 

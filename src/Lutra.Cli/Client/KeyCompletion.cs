@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Text;
+using Lutra.Abstractions;
+using Lutra.Abstractions.Values;
 
 namespace Lutra.Cli.Client;
 

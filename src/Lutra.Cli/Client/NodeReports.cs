@@ -1,8 +1,10 @@
 using System.Buffers.Text;
 using System.Text.Json;
 using Lutra.Client;
-using Lutra.Node;
-using Lutra.Protocol;
+using Lutra.Node.Model.Reports;
+using Lutra.Protocol.Cluster;
+using Lutra.Protocol.Json;
+using Lutra.Protocol.Operators;
 using Lutra.Server.Doctor;
 using Lutra.Server.Rest.Following;
 

@@ -1,5 +1,5 @@
 using Lutra.Cli.Output;
-using Lutra.Protocol;
+using Lutra.Protocol.Operators;
 using Lutra.Server.Doctor;
 
 namespace Lutra.Cli.Client;

@@ -3,7 +3,7 @@ using System.Globalization;
 using System.IO.Pipes;
 using System.Runtime.InteropServices;
 using Lutra.Cli.Supervision;
-using Lutra.Client.Login;
+using Lutra.Client.Tokens;
 
 namespace Lutra.Cli.Client;
 

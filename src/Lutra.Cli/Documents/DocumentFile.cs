@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Unicode;
+using Lutra.Abstractions.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Documents;
 
 namespace Lutra.Cli.Documents;
 

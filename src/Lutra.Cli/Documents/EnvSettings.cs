@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Lutra.Documents;
+using Lutra.Abstractions.Documents;
 
 namespace Lutra.Cli.Documents;
 

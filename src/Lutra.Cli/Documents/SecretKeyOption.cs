@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Lutra.Secrets;
+using Lutra.Extensions.Hosting.Secrets;
 
 namespace Lutra.Cli.Documents;
 

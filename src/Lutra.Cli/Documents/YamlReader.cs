@@ -1,7 +1,7 @@
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
-namespace Lutra.Cli.Settings;
+namespace Lutra.Cli.Documents;
 
 /// <summary>Builds values from the events of the YAML parser, within bounds that the library's own model lacks.</summary>
 internal sealed class YamlReader(Scanner scanner, int depthMax)

@@ -1,6 +1,6 @@
 using YamlDotNet.Core;
 
-namespace Lutra.Cli.Settings;
+namespace Lutra.Cli.Documents;
 
 /// <summary>Checks YAML that a person has edited.</summary>
 internal static class YamlSyntax

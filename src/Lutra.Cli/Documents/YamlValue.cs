@@ -1,6 +1,6 @@
 using YamlDotNet.Core;
 
-namespace Lutra.Cli.Settings;
+namespace Lutra.Cli.Documents;
 
 /// <summary>A value of a YAML or JSON document.</summary>
 /// <param name="Line">Where it begins.</param>

@@ -1,3 +1,5 @@
+using Lutra.Abstractions.Values;
+
 namespace Lutra.Cli.Input;
 
 /// <summary>The two keys or prefixes of cp, mv and diff, which are read as a shell reads files and directories.</summary>

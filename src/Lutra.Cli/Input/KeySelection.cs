@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Lutra.Abstractions.Values;
 using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Input;

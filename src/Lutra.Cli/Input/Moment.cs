@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Lutra.Abstractions.Values;
 using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Input;

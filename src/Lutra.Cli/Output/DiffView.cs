@@ -1,4 +1,5 @@
 using System.Text;
+using Lutra.Abstractions.Values;
 using Lutra.Server.Diffs;
 using Spectre.Console;
 

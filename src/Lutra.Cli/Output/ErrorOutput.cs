@@ -1,3 +1,4 @@
+using Lutra.Abstractions.Values;
 using Lutra.Server.Logging;
 using Microsoft.Extensions.Logging;
 using Spectre.Console;

@@ -1,4 +1,5 @@
 using System.Text;
+using Lutra.Abstractions.Values;
 
 namespace Lutra.Cli.Output;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using Lutra.Hosting.Etcd;
-using Lutra.Node;
+using Lutra.Node.Model;
 using Lutra.Storage.Files;
 
 namespace Lutra.Cli.Settings;

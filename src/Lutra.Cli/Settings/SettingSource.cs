@@ -1,4 +1,4 @@
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 
 namespace Lutra.Cli.Settings;
 

@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Lutra.Protocol;
+using Lutra.Protocol.Http;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Client.Grpc;

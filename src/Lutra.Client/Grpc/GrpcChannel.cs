@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using Google.Protobuf;
 using Lutra.Client.Connections;
-using Lutra.Protocol;
+using Lutra.Protocol.Http;
 using Lutra.Tls;
 
 namespace Lutra.Client.Grpc;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using Lutra.Abstractions.Operations;
 using Lutra.Client.Connections;
 using Lutra.Client.Rest;
 using Pb = Lutra.Protocol.Etcd;

@@ -1,7 +1,7 @@
 using Lutra.Client.Connections;
 using Lutra.Client.Rest;
-using Lutra.Protocol;
-using static Lutra.Protocol.GrpcStatusCode;
+using Lutra.Protocol.Etcd;
+using static Lutra.Protocol.Etcd.GrpcStatusCode;
 
 namespace Lutra.Client.Grpc;
 

@@ -15,7 +15,7 @@ internal sealed class GrpcException(int status, string message, Exception? inner
     public bool IsAnswer { get; init; }
 
     /// <summary>
-    /// The error code that Lutra's servers send beside the status, one of <see cref="Protocol.ProblemCodes"/>; null: none.
+    /// The error code that Lutra's servers send beside the status, one of <see cref="Protocol.Http.ProblemCodes"/>; null: none.
     /// </summary>
     public string? Code { get; init; }
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Net.Http.Headers;
-using Lutra.Protocol;
+using Lutra.Protocol.Http;
 
 namespace Lutra.Client.Grpc;
 

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Lutra.Abstractions.Watches;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Client.Grpc;

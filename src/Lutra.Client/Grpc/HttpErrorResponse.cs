@@ -1,6 +1,6 @@
 using System.Net;
 using Lutra.Client.Rest;
-using Lutra.Protocol;
+using Lutra.Protocol.Etcd;
 
 namespace Lutra.Client.Grpc;
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Lutra.Client.Tokens;
 
 namespace Lutra.Client.Login;
 

@@ -5,7 +5,9 @@ using System.Text.Json;
 using Lutra.Client.Connections;
 using Lutra.Client.Grpc;
 using Lutra.Client.Rest;
-using Lutra.Protocol;
+using Lutra.Protocol.Http;
+using Lutra.Protocol.Json;
+using Lutra.Protocol.Users;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Client.Login;

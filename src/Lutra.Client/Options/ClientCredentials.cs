@@ -1,4 +1,4 @@
-using Lutra.Client.Login;
+using Lutra.Client.Tokens;
 
 namespace Lutra.Client;
 

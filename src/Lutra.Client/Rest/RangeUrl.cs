@@ -2,7 +2,7 @@ using System.Buffers.Text;
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
-using Lutra.Protocol;
+using Lutra.Protocol.Transactions;
 
 namespace Lutra.Client.Rest;
 

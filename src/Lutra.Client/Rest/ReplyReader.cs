@@ -1,6 +1,9 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using Lutra.Protocol;
+using Lutra.Protocol.Cluster;
+using Lutra.Protocol.Keys;
+using Lutra.Protocol.Leases;
+using Lutra.Protocol.Transactions;
 
 namespace Lutra.Client.Rest;
 

@@ -6,8 +6,14 @@ using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Lutra.Abstractions.Operations;
 using Lutra.Client.Connections;
-using Lutra.Protocol;
+using Lutra.Protocol.Cluster;
+using Lutra.Protocol.Http;
+using Lutra.Protocol.Json;
+using Lutra.Protocol.Keys;
+using Lutra.Protocol.Leases;
+using Lutra.Protocol.Transactions;
 
 namespace Lutra.Client.Rest;
 

@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
-using Lutra.Protocol;
+using Lutra.Protocol.History;
+using Lutra.Protocol.Json;
+using Lutra.Protocol.Keys;
 
 namespace Lutra.Client.Rest;
 

@@ -2,7 +2,8 @@ using System.Buffers.Text;
 using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
-using Lutra.Protocol;
+using Lutra.Protocol.Json;
+using Lutra.Protocol.Users;
 
 namespace Lutra.Client.Rest;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text;
-using Lutra.Protocol;
+using Lutra.Protocol.Json;
+using Lutra.Protocol.Transactions;
 
 namespace Lutra.Client.Rest;
 

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Lutra.Abstractions.Diagnostics;
 using Lutra.Client.Connections;
 using Lutra.Client.Login;
 

@@ -1,3 +1,4 @@
+using Lutra.Abstractions.Values;
 using Lutra.Tls;
 
 namespace Lutra.Client.Retry;

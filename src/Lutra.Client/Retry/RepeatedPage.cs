@@ -1,3 +1,5 @@
+using Lutra.Abstractions.History;
+
 namespace Lutra.Client.Retry;
 
 /// <summary>

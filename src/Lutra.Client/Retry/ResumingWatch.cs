@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Lutra.Abstractions.Failures;
 using Lutra.Client.Login;
 
 namespace Lutra.Client.Retry;

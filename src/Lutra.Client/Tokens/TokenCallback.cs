@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Lutra.Client.Login;
+namespace Lutra.Client.Tokens;
 
 /// <summary>
 /// Caches the token of a callback, and replaces it in the background while it is still valid, so that a slow issuer does not delay the

@@ -1,4 +1,4 @@
-namespace Lutra.Client.Login;
+namespace Lutra.Client.Tokens;
 
 /// <summary>A file with a token that another program renews. Thread-safe.</summary>
 internal sealed class TokenFile(string path) : TokenSource(path)

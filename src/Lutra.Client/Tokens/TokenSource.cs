@@ -1,4 +1,4 @@
-namespace Lutra.Client.Login;
+namespace Lutra.Client.Tokens;
 
 /// <summary>Supplies the tokens of an issuer, which need no login and are valid at every server. Thread-safe.</summary>
 internal abstract class TokenSource(string name)

@@ -1,6 +1,8 @@
+using Lutra.Abstractions.Coordination;
+using Lutra.Abstractions.Diagnostics;
 using Microsoft.Extensions.Logging;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Caching;
 
 /// <summary>Admits a replica's writes while its cache is within its limit. Reserves space in the ledger in portions. Thread-safe.</summary>
 internal sealed class CacheBudget

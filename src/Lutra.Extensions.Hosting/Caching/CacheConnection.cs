@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
+using Lutra.Abstractions.Coordination;
+using Lutra.Abstractions.Diagnostics;
 using Microsoft.Extensions.Logging;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Caching;
 
 /// <summary>
 /// The circuit breaker between the caches of a replica and their store. While it is open, invalidations are deferred. The caches share one

@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Caching;
 
 /// <summary>The service that gives all caches of a store the same <see cref="CacheConnection"/>. Thread-safe.</summary>
 internal sealed class CacheConnections(IServiceProvider services) : IDisposable

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Caching;
 
 /// <summary>
 /// u8 kind (1: sliding), i64 deadline in Unix milliseconds (0: none, little-endian), the cached bytes. A short sliding window is stored in

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
+using Lutra.Abstractions.Views;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Caching;
 
 /// <summary>Publishes the invalidations of a cache through <see cref="CacheKeys.Feed"/>, and waits for their effect. Thread-safe.</summary>
 internal sealed class CacheFeed

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Caching;
 
 /// <summary>The keys of a hybrid or output cache. See docs/formats.md.</summary>
 internal sealed class CacheKeys(string prefix)

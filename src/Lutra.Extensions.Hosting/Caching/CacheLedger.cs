@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
+using Lutra.Abstractions;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Caching;
 
 /// <summary>
 /// The size of a cache with its history, in a key that all replicas share: what was live at the compact revision, plus all that was

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Caching;
 
 /// <summary>The instruments of one cache, which docs/dotnet/caches.md lists.</summary>
 internal sealed class CacheMetrics : IDisposable

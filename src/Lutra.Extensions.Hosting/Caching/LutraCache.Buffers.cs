@@ -2,7 +2,7 @@
 using System.Buffers;
 using Microsoft.Extensions.Caching.Distributed;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Caching;
 
 internal sealed partial class LutraCache : IBufferDistributedCache
 {

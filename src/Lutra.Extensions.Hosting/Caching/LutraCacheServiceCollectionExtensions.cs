@@ -1,8 +1,10 @@
 using Lutra;
 using Lutra.Extensions.Hosting;
+using Lutra.Extensions.Hosting.Caching;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Options;
 #if NET9_0_OR_GREATER
+using Lutra.Extensions.Hosting.Caching.Hybrid;
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.Caching.Memory;
 using Microsoft.Extensions.DependencyInjection.Extensions;

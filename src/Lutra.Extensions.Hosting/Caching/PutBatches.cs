@@ -1,4 +1,4 @@
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Caching;
 
 /// <summary>
 /// Sends the small puts that callers make at the same moment as one transaction, which costs the cluster much less than each on its own.

@@ -1,4 +1,4 @@
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Caching;
 
 /// <summary>
 /// Leases for entries that carry their own deadline, so that a lease only has to delete them some time after it. Entries with similar

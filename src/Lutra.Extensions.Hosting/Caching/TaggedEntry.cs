@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Text;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Caching;
 
 /// <summary>
 /// u8 kind (2: a value, 3: a claim), i64 deadline in Unix milliseconds, u8 number of tags, each a u16 length and UTF-8, the cached bytes.

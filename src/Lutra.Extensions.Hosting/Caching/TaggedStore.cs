@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Caching;
 
 /// <summary>
 /// Cache entries with tags. Each tag is a key that lives as long as its longest-lived entry, and an entry counts only while the keys of

@@ -1,4 +1,6 @@
-namespace Lutra.Extensions.Hosting;
+using Lutra.Abstractions.Diagnostics;
+
+namespace Lutra.Extensions.Hosting.Caching;
 
 /// <summary>Background work that runs on demand, once at a time, with longer pauses after longer runs. Thread-safe.</summary>
 internal sealed class Throttled(Func<Task> work)

@@ -1,7 +1,7 @@
 using Lutra.Tls;
 using Microsoft.Extensions.Options;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Clients;
 
 /// <summary>Checks the settings of one client when the host starts.</summary>
 internal sealed class ClientSettingsValidation(string client) : IValidateOptions<LutraClientSettings>

@@ -1,6 +1,7 @@
 using Lutra;
 using Lutra.Client;
 using Lutra.Extensions.Hosting;
+using Lutra.Extensions.Hosting.Clients;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;

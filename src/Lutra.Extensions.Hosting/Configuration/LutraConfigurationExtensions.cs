@@ -1,6 +1,6 @@
 using Lutra;
 using Lutra.Client;
-using Lutra.Extensions.Hosting;
+using Lutra.Extensions.Hosting.Configuration;
 
 namespace Microsoft.Extensions.Configuration;
 

@@ -1,10 +1,14 @@
 using System.Runtime.CompilerServices;
 using System.Text;
-using Lutra.Documents;
-using Lutra.Secrets;
+using Lutra.Abstractions.Coordination;
+using Lutra.Abstractions.Documents;
+using Lutra.Abstractions.Failures;
+using Lutra.Abstractions.Threading;
+using Lutra.Abstractions.Watches;
+using Lutra.Extensions.Hosting.Secrets;
 using Microsoft.Extensions.Configuration;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Configuration;
 
 /// <summary>The keys of a range as configuration. Applies each change of the store as a whole.</summary>
 internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDisposable

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Configuration;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Configuration;
 
 internal sealed record LutraConfigurationSource(Func<ILutraClient> Open, bool OwnsStore, string Prefix, LutraConfigurationOptions Options)
     : IConfigurationSource

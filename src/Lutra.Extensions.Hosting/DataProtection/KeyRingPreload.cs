@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Hosting;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.DataProtection;
 
 /// <summary>
 /// Recognizes the read with which data protection warms its key ring up. The host does not listen until that read has ended, and if it

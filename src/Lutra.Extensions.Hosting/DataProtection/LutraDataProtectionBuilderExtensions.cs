@@ -1,5 +1,6 @@
 using Lutra;
 using Lutra.Extensions.Hosting;
+using Lutra.Extensions.Hosting.DataProtection;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

@@ -1,9 +1,10 @@
 using System.Xml;
 using System.Xml.Linq;
+using Lutra.Abstractions.Watches;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.AspNetCore.DataProtection.Repositories;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.DataProtection;
 
 /// <summary>Keeps the key ring of ASP.NET Core's data protection in a store, one element per key.</summary>
 internal sealed class LutraXmlRepository(ILutraClient store, string prefix, KeyRingPreload preload, KeyManagementOptions options)

@@ -1,7 +1,9 @@
 using System.Text;
+using Lutra.Abstractions.Failures;
+using Lutra.Extensions.Hosting.StateMachines;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Health;
 
 /// <summary>Fails unless the store answers a read that needs a majority. Degraded if its node reports a problem or a warning.</summary>
 /// <param name="ownWarnings">Those of this process about its use of the store.</param>

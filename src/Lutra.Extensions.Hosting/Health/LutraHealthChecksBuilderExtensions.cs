@@ -1,5 +1,8 @@
 using Lutra;
 using Lutra.Extensions.Hosting;
+using Lutra.Extensions.Hosting.Health;
+using Lutra.Extensions.Hosting.Leaders;
+using Lutra.Extensions.Hosting.StateMachines;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Microsoft.Extensions.DependencyInjection;

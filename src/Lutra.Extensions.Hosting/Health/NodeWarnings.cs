@@ -1,4 +1,4 @@
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Health;
 
 /// <summary>The way from the host's node to its health check. It is a service of its own, because resolving the node starts it.</summary>
 internal sealed class NodeWarnings

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Leaders;
 
 /// <summary>The leader services and scheduled jobs that keep failing in this process, for the health check. Thread-safe.</summary>
 internal sealed class LeaderServiceFailures(TimeProvider time)

@@ -1,8 +1,9 @@
+using Lutra.Abstractions.Failures;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Leaders;
 
 /// <summary>Takes part in the election of a leader service and runs it while this process leads.</summary>
 /// <param name="resolve">Finds the service in the scope of a run.</param>

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Lutra;
 using Lutra.Extensions.Hosting;
+using Lutra.Extensions.Hosting.Leaders;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

@@ -1,9 +1,9 @@
 using System.Text.Json.Serialization;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Scheduling;
 
 /// <summary>What the store remembers of a scheduled job. The format is described in docs/formats.md.</summary>
-/// <param name="Schedule">The <see cref="Hosting.Schedule.Text"/> from which <paramref name="Next"/> was computed.</param>
+/// <param name="Schedule">The <see cref="Scheduling.Schedule.Text"/> from which <paramref name="Next"/> was computed.</param>
 /// <param name="Next">The earliest due time that has been neither started nor skipped.</param>
 /// <param name="LastSuccess">The due time of the last run that succeeded.</param>
 internal sealed record JobRecord(

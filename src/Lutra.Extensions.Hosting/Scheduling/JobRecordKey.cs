@@ -1,7 +1,8 @@
 using System.Text;
 using System.Text.Json;
+using Lutra.Abstractions.Transactions;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Scheduling;
 
 /// <summary>
 /// The key with a job's record, during one leadership. It lies outside <c>NAME/</c>, where etcd's clients would take it for a candidate.

@@ -1,8 +1,11 @@
 using System.Diagnostics;
+using Lutra.Abstractions.Diagnostics;
+using Lutra.Abstractions.Threading;
+using Lutra.Extensions.Hosting.Leaders;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Scheduling;
 
 /// <summary>
 /// Runs a job on its schedule while this process leads the job's election. Each step follows from the record in the store alone, so any

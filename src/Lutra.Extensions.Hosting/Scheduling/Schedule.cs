@@ -1,6 +1,6 @@
 using Cronos;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Scheduling;
 
 /// <summary>The times at which a job is due. All results are in UTC.</summary>
 internal abstract class Schedule

@@ -1,6 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using Lutra;
 using Lutra.Extensions.Hosting;
+using Lutra.Extensions.Hosting.Leaders;
+using Lutra.Extensions.Hosting.Scheduling;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

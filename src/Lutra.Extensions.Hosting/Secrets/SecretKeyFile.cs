@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
-using Lutra.Documents;
+using Lutra.Abstractions.Documents;
 using Microsoft.IdentityModel.Tokens;
 
-namespace Lutra.Secrets;
+namespace Lutra.Extensions.Hosting.Secrets;
 
 /// <summary>Reads RSA keys from PEM files. The id of a key is its JWK thumbprint (RFC 7638).</summary>
 internal static class SecretKeyFile

@@ -1,8 +1,8 @@
 using System.Text;
-using Lutra.Documents;
+using Lutra.Abstractions.Documents;
 using Microsoft.IdentityModel.Tokens;
 
-namespace Lutra.Secrets;
+namespace Lutra.Extensions.Hosting.Secrets;
 
 /// <summary>
 /// Decrypts values with the private keys of some files. It reads the files again when a value names an unknown key, so that keys can be

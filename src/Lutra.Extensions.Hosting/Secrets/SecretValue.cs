@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 
-namespace Lutra.Secrets;
+namespace Lutra.Extensions.Hosting.Secrets;
 
 /// <summary>An encrypted value: a marker, and a JWE (RFC 7516) in compact form. docs/formats.md describes it.</summary>
 internal sealed class SecretValue

@@ -1,9 +1,10 @@
 using System.Diagnostics;
-using Lutra.StateMachines;
+using Lutra.Abstractions.StateMachines.Copy;
+using Lutra.Abstractions.StateMachines.Writing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.StateMachines;
 
 /// <summary>A host's copy of a state machine, without its types.</summary>
 /// <param name="Store">The service key of its store.</param>

@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Hosting;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.StateMachines;
 
 /// <summary>Takes the final snapshots, after the services that submit commands have stopped and before an embedded node does.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "A token source without a timer holds nothing.")]

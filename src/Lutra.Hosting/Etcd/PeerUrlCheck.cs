@@ -1,5 +1,7 @@
 using Lutra.Node;
-using Lutra.Node.Peers;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Peers.Messages;
 using Lutra.Storage.Files;
 
 namespace Lutra.Hosting.Etcd;

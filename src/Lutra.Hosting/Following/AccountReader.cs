@@ -1,4 +1,5 @@
 using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
 
 namespace Lutra.Hosting.Following;
 

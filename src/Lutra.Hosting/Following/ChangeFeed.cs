@@ -1,6 +1,7 @@
 using System.Diagnostics;
-using Lutra.Keyspace;
+using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Layout;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Hosting.Following;

@@ -1,5 +1,5 @@
-using Lutra.Keyspace.Following;
-using Lutra.Node;
+using Lutra.Keyspace.Commands;
+using Lutra.Node.Model.Options;
 
 namespace Lutra.Hosting.Following;
 

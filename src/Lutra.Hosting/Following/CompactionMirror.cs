@@ -1,4 +1,4 @@
-using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Commands;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Hosting.Following;

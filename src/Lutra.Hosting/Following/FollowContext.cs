@@ -1,6 +1,6 @@
-using Lutra.Keyspace;
-using Lutra.Keyspace.Auth;
-using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Store;
 using Lutra.Node;
 
 namespace Lutra.Hosting.Following;

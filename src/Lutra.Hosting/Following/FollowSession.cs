@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
-using Lutra.Keyspace;
-using Lutra.Keyspace.Following;
-using Lutra.Node;
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Model;
 
 namespace Lutra.Hosting.Following;
 

@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using System.Text;
 using Lutra.Client;
-using Lutra.Keyspace.Following;
-using Lutra.Node;
+using Lutra.Keyspace.Commands;
+using Lutra.Node.Model.Options;
 using Lutra.Tls;
 
 namespace Lutra.Hosting.Following;

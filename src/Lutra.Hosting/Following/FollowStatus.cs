@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Lutra.Keyspace.Following;
-using Lutra.Node;
+using Lutra.Node.Model.Reports;
 
 namespace Lutra.Hosting.Following;
 

@@ -1,6 +1,10 @@
 using System.Diagnostics;
+using Lutra.Abstractions.Values;
 using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Model;
 using Lutra.Node;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Reports;
 
 namespace Lutra.Hosting.Following;
 

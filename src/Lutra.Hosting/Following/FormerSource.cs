@@ -1,6 +1,7 @@
+using Lutra.Abstractions.Values;
 using Lutra.Client.Connections;
-using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Model;
 using Lutra.Server.Etcd;
 using Pb = Lutra.Protocol.Etcd;
 

@@ -1,3 +1,4 @@
+using Lutra.Abstractions;
 using Lutra.Client.Grpc;
 
 namespace Lutra.Hosting.Following;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
-using Lutra.Keyspace;
-using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Apply;
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Reads;
 
 namespace Lutra.Hosting.Following;
 

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Lutra.Keyspace.Following;
-using Lutra.Node;
-using Lutra.Server.Logging;
+using Lutra.Node.Model.Options;
+using Lutra.Server.Text;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Hosting.Following;

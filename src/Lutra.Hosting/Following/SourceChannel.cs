@@ -2,7 +2,7 @@ using System.Text.Json;
 using Lutra.Client.Connections;
 using Lutra.Client.Grpc;
 using Lutra.Client.Login;
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 
 namespace Lutra.Hosting.Following;
 

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using Lutra.Keyspace.Following;
-using Lutra.Node;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Model;
 
 namespace Lutra.Hosting.Following;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using Lutra.Keyspace.Auth;
-using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Hosting.Following;

@@ -1,8 +1,10 @@
 using System.Diagnostics;
+using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Following;
-using Lutra.Node;
-using Lutra.Node.Api;
-using Lutra.Server.Logging;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Api.Handlers;
+using Lutra.Node.Model;
+using Lutra.Server.Text;
 
 namespace Lutra.Hosting.Following;
 

@@ -2,8 +2,9 @@ using System.Diagnostics;
 using Google.Protobuf;
 using Lutra.Client.Grpc;
 using Lutra.Client.Login;
-using Lutra.Node;
-using Lutra.Protocol;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
+using Lutra.Protocol.Etcd;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Hosting.Following;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Lutra.Node.Model;
 using Lutra.Storage.Files;
 
 namespace Lutra.Hosting.Following;
@@ -42,7 +43,7 @@ internal sealed class SourceNotes
             try
             {
                 if (!options.InMemory)
-                    action(Path.Combine(options.Directory, Node.Label.Parse(options.Label).Text, "source-notes"));
+                    action(Path.Combine(options.Directory, Label.Parse(options.Label).Text, "source-notes"));
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {

@@ -1,6 +1,7 @@
 using Lutra.Keyspace.Following;
 using Lutra.Keyspace.Snapshots.Etcd;
-using Lutra.Node.Api;
+using Lutra.Node.Api.Handlers;
+using Lutra.Node.Model;
 using Lutra.Storage.Files;
 using Microsoft.Win32.SafeHandles;
 
@@ -101,7 +102,7 @@ internal sealed class WorkFile : IDisposable
     }
 
     private static string FolderOf(LutraNodeOptions options) =>
-        Path.Combine(options.Directory, Node.Label.Parse(options.Label).Text, "source");
+        Path.Combine(options.Directory, Label.Parse(options.Label).Text, "source");
 }
 
 /// <summary>Runs work that reads a whole store on a thread of its own, because clients need the thread pool.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 
 namespace Lutra.Keyspace.Alarms;
 
@@ -13,7 +14,7 @@ internal sealed class AlarmState
         All = all;
         IsFull = all.Any(alarm => alarm.Kind == AlarmKind.NoSpace);
         IsCorrupt = all.Any(alarm => alarm.Kind == AlarmKind.Corrupt);
-        Successor = all.Select(Following.Successor.Of).FirstOrDefault(name => name is not null);
+        Successor = all.Select(Model.Successor.Of).FirstOrDefault(name => name is not null);
     }
 
     /// <summary>Sorted by kind, then by member.</summary>

@@ -1,7 +1,11 @@
+using Lutra.Keyspace.Alarms;
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Keyspace.Alarms;
+namespace Lutra.Keyspace.Apply;
 
 /// <summary>The raised alarms, in memory and in the tables. Applier only.</summary>
 internal sealed class AlarmTable(TableStore tables)
@@ -20,7 +24,7 @@ internal sealed class AlarmTable(TableStore tables)
             return Outcome.Refused(LutraError.Overloaded, $"The limit of {KeyspaceLimits.AlarmsMax} active alarms is reached.");
         if (ReferenceEquals(after, State))
             return new Outcome(new AlarmResult(revision, Exists: command.Raises), null);
-        CoveragePoints.AlarmChanged.Hit();
+        KeyspaceCoverage.AlarmChanged.Hit();
         State = after;
         Put(tables, value, after, index);
         return new Outcome(new AlarmResult(revision, Exists: true), null);

@@ -1,11 +1,13 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
-using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Keyspace.Auth;
+namespace Lutra.Keyspace.Apply;
 
 /// <summary>
 /// Applies changes of users and roles by etcd's rules, in memory and in the tables. The caller's permission was checked before. Every real
@@ -93,7 +95,7 @@ internal sealed class AuthApplier(TableStore tables)
 
     private void WriteSum()
     {
-        CoveragePoints.UsersOrRolesChanged.Hit();
+        KeyspaceCoverage.UsersOrRolesChanged.Hit();
         value.Clear();
         AuthRecords.WriteSum(value, State.IsEnabled, State.Revision);
         tables.Put(TableKeys.Auth, index, value.Written);
@@ -254,7 +256,7 @@ internal sealed class AuthApplier(TableStore tables)
             return Outcome.Refused(LutraError.AuthNotEnabled, "Authentication is not enabled, so no login is needed.");
         if (command.AuthRevision != State.Revision && !State.HasPassword(command.User, command.AuthRevision))
         {
-            CoveragePoints.TokenOfOldPassword.Hit();
+            KeyspaceCoverage.TokenOfOldPassword.Hit();
             return Outcome.Refused(LutraError.AuthRevisionOld, "Users or roles changed during the login. Log in again.");
         }
         if (!State.Users.ContainsKey(command.User))

@@ -1,11 +1,16 @@
-using Lutra.Keyspace.Alarms;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
-using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Counting;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
+using Lutra.Keyspace.Store;
+using Lutra.Keyspace.Views;
 using Lutra.Raft;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Apply;
 
 /// <summary>
 /// Applies commands to the state. Every command has an outcome, and the same one on every node. It throws only for an unknown feature
@@ -85,13 +90,13 @@ internal sealed class CommandApplier
     public Outcome? Apply(in DecodedCommand command, ref StateRecord state, LogPosition position, bool buildResult)
     {
         var envelope = command.Envelope;
-        CoveragePoints.LogTimeWentBack.HitIf(envelope.TimeMillis < state.TimeMillis);
+        KeyspaceCoverage.LogTimeWentBack.HitIf(envelope.TimeMillis < state.TimeMillis);
         state = state with { TimeMillis = Math.Max(state.TimeMillis, envelope.TimeMillis) };
         var allowsLarge = state.FeatureLevel >= KeyspaceLimits.LargeRequestsFeatureLevel;
         var operationsMax = allowsLarge ? KeyspaceLimits.LargeOperationsMax : KeyspaceLimits.OperationsMax;
         if (CommandRules.Check(envelope, command.Command, operationsMax) is { } refusal)
         {
-            CoveragePoints.InvalidCommandApplied.Hit();
+            KeyspaceCoverage.InvalidCommandApplied.Hit();
             return new Outcome(null, refusal);
         }
 
@@ -114,7 +119,7 @@ internal sealed class CommandApplier
     /// <summary>Applies the next slice of the same command; null if more remains.</summary>
     public Outcome? Continue(in DecodedCommand command, ref StateRecord state, LogPosition position)
     {
-        CoveragePoints.EntryContinued.Hit();
+        KeyspaceCoverage.EntryContinued.Hit();
         Invariant.Holds(rest is not null, "Only a command that has paused is continued.");
         var outcome = End(rest!(ref state, position.Index.Value));
         if (outcome is not { } done)
@@ -131,8 +136,8 @@ internal sealed class CommandApplier
         var hash = IdempotencyTable.HashOf(command);
         if (idempotency.Find(command, hash, state) is { } known)
         {
-            CoveragePoints.IdempotencyKeyKnown.HitIf(known.RequestHash == hash);
-            CoveragePoints.IdempotencyKeyReused.HitIf(known.RequestHash != hash);
+            KeyspaceCoverage.IdempotencyKeyKnown.HitIf(known.RequestHash == hash);
+            KeyspaceCoverage.IdempotencyKeyReused.HitIf(known.RequestHash != hash);
             return known.RequestHash == hash
                 ? OutcomeCodec.Read(known.Outcome)
                 : Outcome.Refused(LutraError.IdempotencyKeyReused,
@@ -157,7 +162,7 @@ internal sealed class CommandApplier
         var (command, index) = (decoded.Command, position.Index.Value);
         if (Alarms.State.Check(command) is { } alarmed)
         {
-            CoveragePoints.AlarmRefused.Hit();
+            KeyspaceCoverage.AlarmRefused.Hit();
             if (command is RevokeLeaseCommand { Term: { } term } over && term == position.Term.Value)
                 leases.ExpiryRefused(over.Lease, term);
             return new Outcome(null, alarmed);
@@ -228,18 +233,18 @@ internal sealed class CommandApplier
     {
         if (revision > state.Revision)
         {
-            CoveragePoints.FutureRevisionCompacted.Hit();
+            KeyspaceCoverage.FutureRevisionCompacted.Hit();
             return Outcome.Refused(LutraError.FutureRevision,
                 $"Revision {revision} is in the future; the current revision is {state.Revision}.");
         }
         if (revision <= state.Floor)
         {
-            CoveragePoints.AlreadyCompacted.Hit();
+            KeyspaceCoverage.AlreadyCompacted.Hit();
             return Outcome.Refused(
                 LutraError.Compacted, $"Cannot compact to revision {revision}: the store is already compacted to revision {state.Floor}.");
         }
 
-        CoveragePoints.Compacted.Hit();
+        KeyspaceCoverage.Compacted.Hit();
         state = state with { Floor = revision };
         return new Outcome(new CompactResult(new Revision(state.Revision)), null);
     }

@@ -1,11 +1,13 @@
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
-using Lutra.Keyspace.Snapshots;
+using Lutra.Keyspace.Counting;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Keyspace.Following;
+namespace Lutra.Keyspace.Apply;
 
 /// <summary>
 /// Applies <see cref="FollowCommand"/>s: the source's revisions, and the changes of phase that <c>docs/design/decisions/following.md</c>

@@ -1,7 +1,10 @@
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace.Following;
+namespace Lutra.Keyspace.Apply;
 
 /// <summary>Writes versions of keys with the numbers that another store gave them. Writing a version twice changes nothing.</summary>
 internal sealed class ForeignKeys(TableStore tables, LeaseTable leases, PrefixWrites writes)

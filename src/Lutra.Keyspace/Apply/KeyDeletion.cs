@@ -1,6 +1,7 @@
+using Lutra.Keyspace.Reads;
 using Lutra.Storage.Scheduling;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Apply;
 
 /// <summary>Executes one delete operation after another. A range is deleted in slices, and nothing stays pinned between them.</summary>
 internal sealed class KeyDeletion(KeyTable keys)

@@ -1,7 +1,14 @@
+using Lutra.Keyspace.Counting;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Ranges;
+using Lutra.Keyspace.Reads;
+using Lutra.Keyspace.Store;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Apply;
 
 /// <summary>
 /// The clients' keys, as the applier reads and changes them. All changes of one request share a revision, one above the last, and are
@@ -64,7 +71,7 @@ internal sealed class KeyTable(TableStore tables, LeaseTable leases, KeyCounter 
     public LiveKey FindNewest(ReadOnlySpan<byte> key)
     {
         var isRecent = recent.TryGet(key, out var live);
-        CoveragePoints.RecentKeyFound.HitIf(isRecent);
+        KeyspaceCoverage.RecentKeyFound.HitIf(isRecent);
         if (isRecent)
             return live;
         var frozenHits = tables.FrozenHits;

@@ -1,6 +1,7 @@
 using System.Collections;
+using Lutra.Keyspace.Reads;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Apply;
 
 /// <summary>Changes of leases, in order. An ended lease takes 8 bytes, because one deletion can end every lease of the store.</summary>
 internal sealed class LeaseChanges : IReadOnlyCollection<LeaseChange>

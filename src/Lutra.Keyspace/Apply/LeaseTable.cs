@@ -1,8 +1,13 @@
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
+using Lutra.Keyspace.Store;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Apply;
 
 /// <summary>
 /// Leases and their attached keys, stored in the tables. The leader decides when a lease expires, and says so in the log.
@@ -103,7 +108,7 @@ internal sealed class LeaseTable(TableStore tables)
             view.RenewIfDue();
             if (LeaseReader.Find(view, lease) is not { IsBound: true } || LeaseReader.KeysOf(attachments, lease).Any())
                 continue;
-            CoveragePoints.BoundLeaseEnded.Hit();
+            KeyspaceCoverage.BoundLeaseEnded.Hit();
             End(lease, ref state, index);
         }
 

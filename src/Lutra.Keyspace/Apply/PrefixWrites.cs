@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using System.Text;
-using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Measures;
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Apply;
 
 /// <summary>Counts the bytes that are written under each quota's prefix. Nothing that is applied depends on them. Applier only.</summary>
 internal sealed class PrefixWrites

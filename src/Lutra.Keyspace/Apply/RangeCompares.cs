@@ -1,7 +1,8 @@
 using Lutra.Keyspace.Commands;
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Reads;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Apply;
 
 /// <summary>Evaluates the range compares of a request and its nested transactions together, so that overlapping ranges are read once.</summary>
 internal sealed class RangeCompares

@@ -1,7 +1,8 @@
 using System.Numerics;
 using System.Runtime.InteropServices;
+using Lutra.Keyspace.Model;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Apply;
 
 /// <summary>
 /// A cache of the newest versions, without values, of the keys that the applier used last. Many writes go to keys that were just written or

@@ -1,4 +1,8 @@
-namespace Lutra.Keyspace;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Ranges;
+using Lutra.Keyspace.Reads;
+
+namespace Lutra.Keyspace.Apply;
 
 /// <summary>
 /// Estimates the largest possible response before anything is written, so that every node refuses a request with a too large response as a

@@ -1,8 +1,12 @@
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Apply;
 
 /// <summary>
 /// Replays writes to unreadable keys, for a salvage only: values and leases come out as they originally did, but versions and revisions

@@ -1,7 +1,9 @@
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
 using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Keyspace.Following;
+namespace Lutra.Keyspace.Apply;
 
 /// <summary>
 /// Hides staged changes for good, in slices. Versions cannot be taken out of the tables, so each key that has a staged one gets its

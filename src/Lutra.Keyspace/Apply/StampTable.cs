@@ -1,9 +1,10 @@
 using Lutra.Keyspace.Commands;
-using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Apply;
 
 /// <summary>Writes a <see cref="RevisionStamp"/> for each revision whose time, user or cause differs from the one before.</summary>
 internal sealed class StampTable(TableStore tables)

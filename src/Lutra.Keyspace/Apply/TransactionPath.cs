@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Apply;
 
 /// <summary>
 /// The chosen branches of a transaction and its nested transactions, all decided on the state before it. Each walk over the operations
@@ -36,7 +38,7 @@ internal sealed class TransactionPath(KeyTable keys)
         if (operation is not TransactionOperation transaction)
             return;
         var holds = AllHold(request, transaction, ref ranges);
-        CoveragePoints.TransactionTookElse.HitIf(!holds);
+        KeyspaceCoverage.TransactionTookElse.HitIf(!holds);
         succeeded.Add(holds);
         foreach (var inner in holds ? transaction.Then : transaction.Else)
             Decide(request, inner, ref ranges);

@@ -1,4 +1,7 @@
-namespace Lutra.Keyspace;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
+
+namespace Lutra.Keyspace.Apply;
 
 /// <summary>
 /// Checks on the state before a request that all of its operations can succeed; otherwise nothing is written. If several things are wrong,
@@ -41,7 +44,7 @@ internal sealed class WriteCheck(KeyTable keys, TransactionPath path)
     {
         if (!(put.IgnoreValue || put.IgnoreLease) || keys.FindNewest(put.Key.Span).Exists)
             return null;
-        CoveragePoints.PutKeepsMissingKey.Hit();
+        KeyspaceCoverage.PutKeepsMissingKey.Hit();
         return new Refusal(LutraError.KeyNotFound, "The key does not exist, so the put cannot keep its value or lease.");
     }
 

@@ -1,9 +1,13 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Ranges;
+using Lutra.Keyspace.Reads;
 using Lutra.Storage.Scheduling;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Apply;
 
 /// <summary>
 /// Executes a put, delete, range or transaction: chooses the branches, checks every operation on the state before, then runs them in order,
@@ -67,7 +71,7 @@ internal sealed class WriteExecutor(KeyTable keys, KeyspaceMeasures measures)
     private Refusal? CheckAnswer(Operation operation, bool isKept, uint featureLevel)
     {
         path.Restart();
-        CoveragePoints.ResponseSizeChecked.Hit();
+        KeyspaceCoverage.ResponseSizeChecked.Hit();
         var bytesMax = isKept ? KeyspaceLimits.KeptResponseBytesMax : KeyspaceLimits.ResponseBytesMax;
         var freeResults = featureLevel >= KeyspaceLimits.LargeRequestsFeatureLevel ? KeyspaceLimits.LargeOperationsMax : 0;
         if (!new ResponseSizeLimit(keys, path, bytesMax, freeResults).IsExceededBy(operation))
@@ -104,7 +108,7 @@ internal sealed class WriteExecutor(KeyTable keys, KeyspaceMeasures measures)
         var value = put.IgnoreValue && keys.TryFind(put.Key.Span, keys.Revision, out var found)
             ? found.Value
             : CompressedValue.EncodingOf(put.Value);
-        CoveragePoints.CompressedValueStored.HitIf(value.IsCompressed);
+        KeyspaceCoverage.CompressedValueStored.HitIf(value.IsCompressed);
         keys.Put(put.Key.Span, previous, put.IgnoreLease ? previous.Lease : put.Lease, value);
         if (!buildsResult)
             return null;

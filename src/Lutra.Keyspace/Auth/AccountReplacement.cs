@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 
 namespace Lutra.Keyspace.Auth;
 

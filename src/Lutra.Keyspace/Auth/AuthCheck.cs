@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Lutra.Keyspace.Commands;
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Model;
+using Lutra.Storage.Tables.Reading;
 
 namespace Lutra.Keyspace.Auth;
 
@@ -16,8 +17,8 @@ internal sealed class AuthCheck(AuthState auth, Func<TableView>? pin, Caller cal
         if (!auth.IsEnabled || caller.Kind == CallerKind.Inside)
             return null;
         var refusal = new AuthCheck(auth, pin, caller).Check(command);
-        CoveragePoints.CommandDenied.HitIf(refusal is { Error: LutraError.Denied });
-        CoveragePoints.CommandOfOldAuthRevision.HitIf(refusal is { Error: LutraError.AuthRevisionOld });
+        KeyspaceCoverage.CommandDenied.HitIf(refusal is { Error: LutraError.Denied });
+        KeyspaceCoverage.CommandOfOldAuthRevision.HitIf(refusal is { Error: LutraError.AuthRevisionOld });
         return refusal;
     }
 

@@ -1,6 +1,9 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
+using Lutra.Storage.Tables.Reading;
 
 namespace Lutra.Keyspace.Auth;
 

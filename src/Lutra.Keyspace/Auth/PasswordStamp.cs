@@ -1,3 +1,5 @@
+using Lutra.Keyspace.Model;
+
 namespace Lutra.Keyspace.Auth;
 
 /// <summary>

@@ -1,6 +1,6 @@
 using Lutra.Storage.Bytes;
 
-namespace Lutra.Keyspace.Alarms;
+namespace Lutra.Keyspace.Commands;
 
 /// <summary>An alarm is a varint kind and a varint member. In a command it follows a u8: 1 raise, 0 disarm.</summary>
 internal static class AlarmCodec

@@ -1,6 +1,4 @@
-using Lutra.Keyspace.Commands;
-
-namespace Lutra.Keyspace.Alarms;
+namespace Lutra.Keyspace.Commands;
 
 /// <summary>Raises or disarms an alarm. Raising a raised alarm changes nothing.</summary>
 internal sealed record AlarmCommand(Alarm Alarm, bool Raises) : Command;

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using System.Text;
+using Lutra.Keyspace.Layout;
 using Lutra.Storage.Bytes;
 
-namespace Lutra.Keyspace.Auth;
+namespace Lutra.Keyspace.Commands;
 
 /// <summary>
 /// The encoding of changes of users and roles: u8 kind of change, then its fields; see <c>docs/formats.md</c>. Byte strings are a varint

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 
-namespace Lutra.Keyspace.Auth;
+namespace Lutra.Keyspace.Commands;
 
 /// <summary>A change of users and roles. The log contains only bcrypt hashes, never passwords.</summary>
 internal abstract record AuthCommand : Command;

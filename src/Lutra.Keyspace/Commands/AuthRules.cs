@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using Lutra.Keyspace.Commands;
-using static Lutra.Keyspace.Auth.AccountRules;
+using Lutra.Keyspace.Model;
+using static Lutra.Keyspace.Model.AccountRules;
 
-namespace Lutra.Keyspace.Auth;
+namespace Lutra.Keyspace.Commands;
 
 /// <summary>Checks of auth commands that need no state.</summary>
 internal static class AuthRules

@@ -1,7 +1,6 @@
 using System.Text;
-using Lutra.Keyspace.Alarms;
-using Lutra.Keyspace.Auth;
-using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Keyspace.Commands;

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Keyspace.Commands;

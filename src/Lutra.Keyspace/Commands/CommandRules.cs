@@ -1,7 +1,5 @@
 using System.Text;
-using Lutra.Keyspace.Alarms;
-using Lutra.Keyspace.Auth;
-using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Model;
 
 namespace Lutra.Keyspace.Commands;
 

@@ -1,7 +1,3 @@
-using Lutra.Keyspace.Alarms;
-using Lutra.Keyspace.Auth;
-using Lutra.Keyspace.Following;
-
 namespace Lutra.Keyspace.Commands;
 
 /// <summary>The states of a cluster in which it refuses a command, however much space it has.</summary>

@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Keyspace.Commands;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
+using Lutra.Keyspace.Layout;
 
 namespace Lutra.Keyspace.Commands;
 

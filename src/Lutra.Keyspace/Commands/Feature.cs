@@ -1,3 +1,5 @@
+using Lutra.Keyspace.Model;
+
 namespace Lutra.Keyspace.Commands;
 
 /// <summary>What every member must support before a command may enter the log.</summary>

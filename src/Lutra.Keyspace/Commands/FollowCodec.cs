@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
-using Lutra.Keyspace.Auth;
-using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
 using Lutra.Storage.Bytes;
 
-namespace Lutra.Keyspace.Following;
+namespace Lutra.Keyspace.Commands;
 
 /// <summary>The encoding of <see cref="FollowCommand"/>s in the log. See <c>docs/formats.md</c>.</summary>
 internal static class FollowCodec

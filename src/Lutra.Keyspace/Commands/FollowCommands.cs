@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using Lutra.Keyspace.Auth;
-using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
 
-namespace Lutra.Keyspace.Following;
+namespace Lutra.Keyspace.Commands;
 
 /// <summary>A command about following another store. Only nodes propose these.</summary>
 internal abstract record FollowCommand : Command;

@@ -1,8 +1,8 @@
 using System.Text;
-using Lutra.Keyspace.Commands;
-using Lutra.Keyspace.Snapshots;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
 
-namespace Lutra.Keyspace.Following;
+namespace Lutra.Keyspace.Commands;
 
 /// <summary>Checks of <see cref="FollowCommand"/>s that need no state. What a source sends is not trusted.</summary>
 internal static class FollowRules

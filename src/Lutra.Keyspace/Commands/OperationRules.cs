@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Lutra.Keyspace.Model;
 
 namespace Lutra.Keyspace.Commands;
 

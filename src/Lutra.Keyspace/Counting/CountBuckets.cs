@@ -1,6 +1,8 @@
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Counting;
 
 /// <summary>The mutable counts. Publishing them as <see cref="KeyCounts"/> copies only the changed pages. Not thread-safe.</summary>
 internal sealed class CountBuckets
@@ -77,7 +79,7 @@ internal sealed class CountBuckets
             var count = pages[bucket / KeyCounts.PageBuckets][bucket % KeyCounts.PageBuckets];
             if (overfull.Contains(bucket))
             {
-                CoveragePoints.BucketSplit.Hit();
+                KeyspaceCoverage.BucketSplit.Hit();
                 newStarts.Add(starts[bucket]);
                 newCounts.Add(0);
                 Cut(new LiveKeyCursor(view, new KeyRange(starts[bucket], end), revision), newStarts, newCounts, bucketKeys);

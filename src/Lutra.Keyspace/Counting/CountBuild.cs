@@ -1,7 +1,9 @@
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Reads;
 using Lutra.Raft;
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Counting;
 
 /// <summary>Counts that readers are building, and the applier's changes meanwhile.</summary>
 internal sealed class CountBuild(int bucketKeys)

@@ -1,4 +1,6 @@
-namespace Lutra.Keyspace;
+using Lutra.Keyspace.Layout;
+
+namespace Lutra.Keyspace.Counting;
 
 /// <summary>
 /// Remembers how many keys follow the pages that were read lately, so that a reader of a large range, page by page at one revision, does not

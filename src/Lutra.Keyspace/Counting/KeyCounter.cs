@@ -1,7 +1,9 @@
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
 using Lutra.Raft;
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Counting;
 
 /// <summary>
 /// Lets a read count the keys of a large range without reading them all. The key space is divided into buckets of neighbouring keys, and
@@ -94,7 +96,7 @@ internal sealed class KeyCounter(int bucketKeys)
 
             if (build.Read(view, ref budget) is not { } built)
                 return true;
-            CoveragePoints.KeysCounted.Hit();
+            KeyspaceCoverage.KeysCounted.Hit();
 
             // Published here, because the applier publishes only when somebody writes.
             Volatile.Write(ref shown, [new Shown(build.Position, built.Show())]);

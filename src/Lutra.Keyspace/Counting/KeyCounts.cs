@@ -1,6 +1,7 @@
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Reads;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Counting;
 
 /// <summary>
 /// The number of live keys in each bucket of the key space, at one state. To count a range, it reads the keys of the first and last bucket

@@ -1,7 +1,8 @@
+using Lutra.Keyspace.Layout;
 using Lutra.Raft;
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Counting;
 
 /// <summary>Spares a cursor reading the keys that are not part of its response, if their number is known.</summary>
 /// <param name="applied">The position of <paramref name="state"/>.</param>

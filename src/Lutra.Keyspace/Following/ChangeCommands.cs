@@ -1,3 +1,5 @@
+using Lutra.Keyspace.Commands;
+
 namespace Lutra.Keyspace.Following;
 
 /// <summary>Packs the source's revisions, in order, into commands of bounded size.</summary>

@@ -1,3 +1,4 @@
+using Lutra.Keyspace.Model;
 using static Lutra.Keyspace.Following.TakeoverStep;
 
 namespace Lutra.Keyspace.Following;

@@ -1,5 +1,9 @@
 using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Reads;
 using Lutra.Keyspace.Snapshots.Etcd;
+using Lutra.Keyspace.Store;
+using Lutra.Keyspace.Views;
 using Lutra.Storage.Files;
 
 namespace Lutra.Keyspace.Following;

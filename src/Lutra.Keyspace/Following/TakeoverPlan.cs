@@ -1,3 +1,5 @@
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 using static Lutra.Keyspace.Following.TakeoverStep;
 
 namespace Lutra.Keyspace.Following;

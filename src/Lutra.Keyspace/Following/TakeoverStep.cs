@@ -1,3 +1,5 @@
+using Lutra.Keyspace.Commands;
+
 namespace Lutra.Keyspace.Following;
 
 /// <summary>

@@ -1,4 +1,6 @@
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Reads;
+using Lutra.Storage.Tables.Reading;
 
 namespace Lutra.Keyspace.History;
 

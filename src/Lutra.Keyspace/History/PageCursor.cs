@@ -1,4 +1,7 @@
-using Lutra.Storage.Tables;
+using Lutra.Abstractions.History;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
+using Lutra.Storage.Tables.Reading;
 
 namespace Lutra.Keyspace.History;
 

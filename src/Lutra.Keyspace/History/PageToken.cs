@@ -1,4 +1,5 @@
 using System.Buffers.Text;
+using Lutra.Keyspace.Reads;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Keyspace.History;

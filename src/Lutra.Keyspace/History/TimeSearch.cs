@@ -1,5 +1,8 @@
 using System.Globalization;
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
+using Lutra.Storage.Tables.Reading;
 
 namespace Lutra.Keyspace.History;
 

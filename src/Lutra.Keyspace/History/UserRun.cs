@@ -1,4 +1,5 @@
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Layout;
+using Lutra.Storage.Tables.Reading;
 
 namespace Lutra.Keyspace.History;
 

@@ -1,4 +1,4 @@
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Layout;
 
 /// <summary>Whether a key is attached to a lease: one byte.</summary>
 internal static class AttachmentRecord

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using System.Text;
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
 
-namespace Lutra.Keyspace.Auth;
+namespace Lutra.Keyspace.Layout;
 
 /// <summary>
 /// The encoding of users and roles in the tables. Settings: u8 1, u8 1 if authentication is enabled, varint auth revision. A user: u8 1, u8

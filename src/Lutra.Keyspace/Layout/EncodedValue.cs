@@ -1,8 +1,9 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using K4os.Compression.LZ4;
+using Lutra.Keyspace.Model;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Layout;
 
 /// <summary>
 /// A client's value as the log and the tables hold it: unchanged, or compressed, as its length and an LZ4 block. The length is a u16, or

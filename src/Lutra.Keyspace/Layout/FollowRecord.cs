@@ -1,7 +1,8 @@
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace.Following;
+namespace Lutra.Keyspace.Layout;
 
 /// <summary>The encoding of <see cref="FollowState"/> in the tables. See <c>docs/formats.md</c>.</summary>
 internal static class FollowRecord

@@ -1,7 +1,8 @@
 using System.Text;
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Layout;
 
 /// <summary>
 /// A request with an idempotency key: varint number, varint the log's time, 16 bytes hash of the request, then its outcome. Whether it has

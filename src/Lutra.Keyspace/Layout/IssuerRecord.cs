@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
 
-namespace Lutra.Keyspace.Auth;
+namespace Lutra.Keyspace.Layout;
 
 /// <summary>The encoding of an issuer with its bindings. See <c>docs/formats.md</c>.</summary>
 internal static class IssuerRecord

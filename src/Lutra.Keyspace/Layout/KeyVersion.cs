@@ -1,8 +1,9 @@
 using System.Runtime.CompilerServices;
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Layout;
 
 /// <summary>
 /// One version of a client's key, encoded as the value of its table entry. A put: u8 1, varints sub-revision, create revision, version and

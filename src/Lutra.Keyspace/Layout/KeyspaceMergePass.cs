@@ -1,6 +1,7 @@
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Layout;
 
 /// <summary>
 /// Decides for entries in table order which are alive, judged by the newest state record among them. Of small states only the newest
@@ -45,7 +46,7 @@ internal sealed class KeyspaceMergePass(bool includesOldest, long floorMax = lon
     {
         TableKeys.Leases => LeaseRecord.IsEnded(value),
         TableKeys.LeaseKeys => AttachmentRecord.IsDetached(value),
-        TableKeys.Users or TableKeys.Roles or TableKeys.Issuers or TableKeys.Quotas => Auth.AuthRecords.IsGone(value),
+        TableKeys.Users or TableKeys.Roles or TableKeys.Issuers or TableKeys.Quotas => AuthRecords.IsGone(value),
         _ => false,
     };
 
@@ -57,13 +58,13 @@ internal sealed class KeyspaceMergePass(bool includesOldest, long floorMax = lon
             return true;
         if (floorIsCovered)
         {
-            CoveragePoints.VersionBelowFloorDropped.Hit();
+            KeyspaceCoverage.VersionBelowFloorDropped.Hit();
             return false;
         }
         floorIsCovered = true;
         // Like etcd, a tombstone at exactly the floor stays, because a watch from there must see it. One below it stays only while it may
         // hide something older.
-        CoveragePoints.TombstoneDropped.HitIf((long)version != state.Floor && includesOldest && isTombstone);
+        KeyspaceCoverage.TombstoneDropped.HitIf((long)version != state.Floor && includesOldest && isTombstone);
         return (long)version == state.Floor || !isTombstone || !includesOldest;
     }
 

@@ -1,6 +1,6 @@
 using Lutra.Storage.Bytes;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Layout;
 
 /// <summary>A lease: u8 1 (3 if bound), varints granted and remaining time in seconds. A lease that has ended: u8 2.</summary>
 /// <param name="RemainingSeconds">A new leader counts down from this; 0 means all of <paramref name="TtlSeconds"/>.</param>

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using System.Text;
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Layout;
 
 /// <summary>
 /// The stored outcome of a command, for repeats: u8 kind, then the fields. 0 success without result; 1 refusal: varint error, text; 2 put,

@@ -1,6 +1,7 @@
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
 
-namespace Lutra.Keyspace.Auth;
+namespace Lutra.Keyspace.Layout;
 
 /// <summary>The encoding of a prefix's quota: u8 1, varint bytes.</summary>
 internal static class QuotaRecord

@@ -1,7 +1,8 @@
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Layout;
 
 /// <summary>The numbers are stored in the tables.</summary>
 internal enum RevisionCause : byte

@@ -1,7 +1,9 @@
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Layout;
 
 /// <summary>
 /// The scalar part of the state, written by every publish that changed it: u8 layout, then varints: revision, compacted revision + 1,

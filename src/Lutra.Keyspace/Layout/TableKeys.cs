@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Layout;
 
 /// <summary>
 /// The keys of the tables: one byte for the space, then the key within it. <see cref="Small"/> sorts before all others, so that a scan

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Layout;
 
 /// <summary>
 /// Space for one value during one call: on the caller's stack, or in native memory if the value is long. An array would be a large

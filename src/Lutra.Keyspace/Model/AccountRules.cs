@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace Lutra.Keyspace.Auth;
+namespace Lutra.Keyspace.Model;
 
 /// <summary>What makes names, password hashes and permissions valid, in commands and in the tables.</summary>
 internal static partial class AccountRules

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Lutra.Keyspace.Auth;
+namespace Lutra.Keyspace.Model;
 
 /// <param name="PasswordHash">A bcrypt hash, like in etcd; empty if there is none.</param>
 /// <param name="NoPassword">The user cannot log in with a password.</param>

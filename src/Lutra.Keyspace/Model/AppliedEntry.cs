@@ -1,6 +1,4 @@
-using Lutra.Keyspace.Commands;
-
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Model;
 
 /// <summary>The outcome of an applied entry, for the request that waits for it.</summary>
 /// <param name="Proposal">Default for entries without a client.</param>

@@ -1,4 +1,4 @@
-namespace Lutra.Keyspace.Auth;
+namespace Lutra.Keyspace.Model;
 
 internal enum CallerKind : byte
 {

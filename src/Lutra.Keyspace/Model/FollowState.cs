@@ -1,4 +1,6 @@
-namespace Lutra.Keyspace.Following;
+using Lutra.Keyspace.Commands;
+
+namespace Lutra.Keyspace.Model;
 
 /// <summary>The numbers are stored in the tables and in the log. See <c>docs/design/decisions/following.md</c>.</summary>
 internal enum FollowPhase : byte

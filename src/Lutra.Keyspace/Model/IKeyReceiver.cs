@@ -1,4 +1,4 @@
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Model;
 
 /// <summary>Takes the keys of a range one by one, as they lie in the tables, so that a large answer needs no object for each.</summary>
 internal interface IKeyReceiver

@@ -1,4 +1,6 @@
-namespace Lutra.Keyspace;
+using Lutra.Keyspace.Reads;
+
+namespace Lutra.Keyspace.Model;
 
 /// <summary>Takes the keys of a <see cref="ResultCursor"/>.</summary>
 internal interface IKeySink

@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Model;
 
 /// <summary>Stops the node if a rule is broken, in release builds too.</summary>
 internal static class Invariant

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Lutra.Keyspace.Auth;
+namespace Lutra.Keyspace.Model;
 
 /// <summary>A source of external identities, and the roles that they have.</summary>
 /// <param name="Name">What precedes the colon in the names of its identities.</param>

@@ -1,6 +1,6 @@
-using static Lutra.Keyspace.Auth.AccountRules;
+using static Lutra.Keyspace.Model.AccountRules;
 
-namespace Lutra.Keyspace.Auth;
+namespace Lutra.Keyspace.Model;
 
 /// <summary>
 /// What makes an issuer valid, in commands and in the tables. URLs are checked before they are proposed, because runtimes may parse

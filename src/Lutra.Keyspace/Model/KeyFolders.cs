@@ -1,4 +1,4 @@
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Model;
 
 /// <summary>
 /// How reports divide keys into folders: a name ends with a slash or a colon. Separators before a name belong to it, so

@@ -1,4 +1,4 @@
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Model;
 
 /// <summary>
 /// Limits of the keyspace. Every node must decide alike, so they are constants and change only together with the feature level.

@@ -1,6 +1,6 @@
 using Lutra.Storage.Measures;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Model;
 
 /// <summary>Operations since the store was opened, counted like etcd does. Thread-safe; nothing that is applied depends on them.</summary>
 internal sealed class KeyspaceMeasures

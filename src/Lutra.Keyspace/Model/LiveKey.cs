@@ -1,4 +1,4 @@
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Model;
 
 /// <summary>The metadata of an existing key; all 0 if the key does not exist.</summary>
 internal readonly record struct LiveKey(long ModRevision, long CreateRevision, long Version, long Lease)

@@ -1,4 +1,4 @@
-namespace Lutra.Keyspace.Auth;
+namespace Lutra.Keyspace.Model;
 
 /// <summary>The order of the names' UTF-8 bytes, as in etcd, which is the order of code points.</summary>
 internal sealed class NameOrder : IComparer<string>

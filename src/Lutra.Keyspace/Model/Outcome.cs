@@ -1,4 +1,4 @@
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Model;
 
 /// <summary>The outcome of a command: a refusal, or success with an optional result.</summary>
 internal readonly record struct Outcome(OperationResult? Result, Refusal? Refusal)

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Lutra.Keyspace.Auth;
+namespace Lutra.Keyspace.Model;
 
 /// <summary>A limit for the live bytes under a prefix. The leader enforces it, so applying a write never depends on it.</summary>
 internal sealed record PrefixQuota(string Prefix, long Bytes)

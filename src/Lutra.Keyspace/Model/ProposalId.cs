@@ -1,4 +1,4 @@
-namespace Lutra.Keyspace.Commands;
+namespace Lutra.Keyspace.Model;
 
 /// <summary>
 /// Identifies a proposal uniquely: the random number of the proposing process and a counter. Requests are completed by this id, because

@@ -1,6 +1,7 @@
+using Lutra.Keyspace.Snapshots;
 using Lutra.Raft;
 
-namespace Lutra.Keyspace.Snapshots;
+namespace Lutra.Keyspace.Model;
 
 /// <summary>
 /// The first revision of a restored cluster follows from the time of its creation. This clock advances faster than a cluster writes, so it

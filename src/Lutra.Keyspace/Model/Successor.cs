@@ -1,4 +1,4 @@
-namespace Lutra.Keyspace.Following;
+namespace Lutra.Keyspace.Model;
 
 /// <summary>How a Lutra cluster recognises that its standby has frozen it: by the form of <see cref="FollowState.Fence"/>.</summary>
 internal static class Successor

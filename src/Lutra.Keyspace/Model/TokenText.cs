@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Lutra.Keyspace.Auth;
+namespace Lutra.Keyspace.Model;
 
 /// <summary>A token that was granted through the log: a random part, a dot, and the index of its entry.</summary>
 internal static class TokenText

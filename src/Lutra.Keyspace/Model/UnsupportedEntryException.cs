@@ -1,6 +1,6 @@
 using Lutra.Raft;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Model;
 
 /// <summary>
 /// A committed entry that this build cannot apply. Skipping it would make this node differ from the others, so the node stops.

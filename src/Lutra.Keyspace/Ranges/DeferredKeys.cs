@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Ranges;
 
 /// <summary>A result whose keys are still in the tables: those of a range, or the previous versions of what a write changed.</summary>
 /// <param name="Shape">The result without its keys.</param>

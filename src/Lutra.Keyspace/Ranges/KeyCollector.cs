@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
+using Lutra.Keyspace.Model;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Ranges;
 
 /// <summary>Copies the keys of a result, for callers that take it as a whole.</summary>
 /// <param name="bytesMax">A larger result is refused.</param>

@@ -1,6 +1,11 @@
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Counting;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
+using Lutra.Storage.Tables.Ahead;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Ranges;
 
 /// <summary>
 /// Reads a range in ascending order of keys at one point in history, in the same steps as etcd: count, filter by revision, limit, omit

@@ -1,7 +1,11 @@
+using Lutra.Keyspace.Counting;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
 using Lutra.Raft;
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Ranges;
 
 /// <summary>Opens ranges on the state of a view. It outlives the view.</summary>
 internal readonly struct ReadState(StateRecord state, LogPosition applied, KeyCounter counter, Func<TableView> pinNewest, KeyspaceMeasures measures)

@@ -1,4 +1,6 @@
-namespace Lutra.Keyspace;
+using Lutra.Keyspace.Layout;
+
+namespace Lutra.Keyspace.Ranges;
 
 /// <summary>Inclusive bounds on mod and create revision; 0 means no bound.</summary>
 internal static class RevisionFilter

@@ -1,4 +1,7 @@
-namespace Lutra.Keyspace;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
+
+namespace Lutra.Keyspace.Ranges;
 
 /// <summary>
 /// Finds the first keys of a range in another order than that of the tables. A scan keeps as many as the limit and the memory allow, without

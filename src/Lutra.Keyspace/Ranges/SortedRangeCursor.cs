@@ -1,6 +1,10 @@
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Counting;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Ranges;
 
 /// <summary>
 /// Reads a range in another order than that of the tables. It scans a window of the range, sorts its keys, and returns them. The window is

@@ -1,6 +1,7 @@
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Layout;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace.Following;
+namespace Lutra.Keyspace.Reads;
 
 /// <summary>
 /// Derives from the keys which lease has which of them. The tables record that only for the newest versions, which may be staged.

@@ -1,8 +1,10 @@
 using Lutra.Keyspace.Commands;
-using Lutra.Keyspace.Following;
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
+using Lutra.Storage.Tables.Ahead;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Reads;
 
 /// <summary>Predicts the reads of commands and events for <see cref="ReadAhead"/>. A wrong prediction only costs time.</summary>
 internal static class CacheProbes

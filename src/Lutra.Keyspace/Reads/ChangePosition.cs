@@ -1,4 +1,4 @@
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Reads;
 
 /// <summary>A position in the history of changes.</summary>
 /// <param name="Sub">The number of changes of <paramref name="Revision"/> before it.</param>

@@ -1,6 +1,8 @@
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Layout;
+using Lutra.Storage.Tables.Ahead;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Reads;
 
 /// <summary>
 /// Reads the changes of a view in the order of their revisions, using the index from revision to key. It must begin at or above the

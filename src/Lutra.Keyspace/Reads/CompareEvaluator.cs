@@ -1,4 +1,7 @@
-namespace Lutra.Keyspace;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
+
+namespace Lutra.Keyspace.Reads;
 
 /// <summary>Evaluates a compare on the state before the transaction.</summary>
 internal static class CompareEvaluator

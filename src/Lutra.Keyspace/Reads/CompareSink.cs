@@ -1,4 +1,6 @@
-namespace Lutra.Keyspace;
+using Lutra.Keyspace.Model;
+
+namespace Lutra.Keyspace.Reads;
 
 /// <summary>Evaluates a compare of a read-only transaction on the keys of its range. It refuses the first key that fails.</summary>
 internal sealed class CompareSink(Compare compare) : IKeySink

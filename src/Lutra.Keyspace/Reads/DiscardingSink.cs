@@ -1,4 +1,6 @@
-namespace Lutra.Keyspace;
+using Lutra.Keyspace.Model;
+
+namespace Lutra.Keyspace.Reads;
 
 /// <summary>For a cursor that is read only to check or measure its keys.</summary>
 internal sealed class DiscardingSink : IKeySink

@@ -1,4 +1,6 @@
-namespace Lutra.Keyspace;
+using Lutra.Keyspace.Layout;
+
+namespace Lutra.Keyspace.Reads;
 
 /// <summary>
 /// Keeps merges from dropping the versions that unfinished reads need after a compaction. A read that pauses therefore holds disk space, but

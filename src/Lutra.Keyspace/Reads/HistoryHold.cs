@@ -1,6 +1,8 @@
+using Lutra.Keyspace.Layout;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Reads;
 
 /// <summary>
 /// Lets a long read finish at its revision although the store is compacted meanwhile. A large response is read in slices, and pins the

@@ -1,6 +1,8 @@
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Reads;
 
 /// <summary>
 /// Lists leases, or the keys that are attached to them, as keys without values. Leases have no history, so two passes agree only on one view.

@@ -1,7 +1,8 @@
+using Lutra.Keyspace.Layout;
 using Lutra.Storage.Files;
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Reads;
 
 /// <summary>Reads leases and their attached keys from the tables.</summary>
 internal static class LeaseReader

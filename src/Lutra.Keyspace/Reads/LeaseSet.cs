@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Reads;
 
 /// <summary>A set of leases in 8 bytes each, because one deletion can touch every lease of the store.</summary>
 internal sealed class LeaseSet

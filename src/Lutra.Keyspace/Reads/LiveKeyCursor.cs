@@ -1,6 +1,7 @@
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Layout;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Reads;
 
 /// <summary>
 /// Walks the live keys of a range at one revision, in order. It holds only the current key, so a walk over everything needs no memory.

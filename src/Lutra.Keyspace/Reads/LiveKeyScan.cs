@@ -1,6 +1,7 @@
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Layout;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Reads;
 
 /// <summary>Lists the sizes of the first live keys in a range, with bounded work and without reading large values.</summary>
 internal static class LiveKeyScan

@@ -1,7 +1,8 @@
 using Lutra.Keyspace.Commands;
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Model;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Reads;
 
 /// <summary>A folder or a single key, with its usage.</summary>
 internal sealed record NamedUsage(ReadOnlyMemory<byte> Name, bool IsFolder, KeyUsage Usage)

@@ -1,6 +1,7 @@
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Layout;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Reads;
 
 /// <summary>The point in history that a read sees. Within a transaction, that includes only the first changes of its revision.</summary>
 /// <param name="Changes">The number of visible changes of <paramref name="Revision"/>.</param>

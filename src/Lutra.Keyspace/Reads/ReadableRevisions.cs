@@ -1,4 +1,6 @@
-namespace Lutra.Keyspace;
+using Lutra.Keyspace.Model;
+
+namespace Lutra.Keyspace.Reads;
 
 internal static class ReadableRevisions
 {
@@ -7,7 +9,7 @@ internal static class ReadableRevisions
     {
         if (revision > current)
         {
-            CoveragePoints.FutureRevisionRead.Hit();
+            KeyspaceCoverage.FutureRevisionRead.Hit();
             return new Refusal(LutraError.FutureRevision, $"Revision {revision} is in the future; the current revision is {current}.");
         }
         return revision != 0 && revision < Math.Max(floor, 0)

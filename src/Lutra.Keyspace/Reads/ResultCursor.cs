@@ -1,6 +1,8 @@
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Model;
+using Lutra.Storage.Tables.Ahead;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Reads;
 
 /// <summary>Reads the keys of a result in slices. Between two slices it holds its position but no view, so it may pause for any time.</summary>
 internal abstract class ResultCursor

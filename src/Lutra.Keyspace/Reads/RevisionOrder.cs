@@ -1,7 +1,8 @@
+using Lutra.Keyspace.Layout;
 using Lutra.Storage.Bytes;
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Reads;
 
 /// <summary>
 /// Walks versions in the order of their revisions, like etcd stores them: first the older ones that compaction kept, then every change. The

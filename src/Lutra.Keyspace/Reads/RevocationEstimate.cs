@@ -1,6 +1,7 @@
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Model;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Reads;
 
 /// <summary>The <see cref="ScanEstimate"/> of a lease that is revoked or expires.</summary>
 /// <param name="costMax">The estimate ends with the slice that reaches this cost.</param>

@@ -1,6 +1,7 @@
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Model;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Reads;
 
 /// <summary>Walks the ranges that the applier would walk for a write, in both branches, to learn the cost before the write is proposed.</summary>
 /// <param name="readsResult">Whether the applier also reads the ranges of the response, as it does for an idempotency key.</param>

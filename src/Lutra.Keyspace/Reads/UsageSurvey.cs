@@ -1,7 +1,7 @@
 using Lutra.Keyspace.Commands;
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Reads;
 
 /// <param name="Entries">The largest folders and keys directly below the prefix, the largest first.</param>
 /// <param name="Rest">What the entries leave out; null if they are all.</param>

@@ -1,8 +1,9 @@
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
 using Lutra.Storage.Files;
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Reads;
 
 /// <summary>
 /// Reads the keys that a write may need, in both branches, to find damage while the write can still be refused. Once it is in the log,

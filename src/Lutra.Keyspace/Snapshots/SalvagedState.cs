@@ -1,8 +1,12 @@
+using Lutra.Keyspace.Apply;
 using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
 namespace Lutra.Keyspace.Snapshots;
 

@@ -1,5 +1,6 @@
 using Lutra.Keyspace.Alarms;
-using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
 using Lutra.Raft;
 
 namespace Lutra.Keyspace.Snapshots;

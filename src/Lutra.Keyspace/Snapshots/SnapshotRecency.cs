@@ -1,4 +1,5 @@
 using System.Globalization;
+using Lutra.Keyspace.Layout;
 
 namespace Lutra.Keyspace.Snapshots;
 

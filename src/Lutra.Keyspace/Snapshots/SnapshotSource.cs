@@ -1,6 +1,8 @@
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Views;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
 namespace Lutra.Keyspace.Snapshots;
 

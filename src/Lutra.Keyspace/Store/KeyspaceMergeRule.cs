@@ -1,6 +1,9 @@
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Reads;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Store;
 
 /// <summary>
 /// Lets merges drop versions that compaction made unreadable. It reads the compacted revision from the merged tables themselves, whose

@@ -1,13 +1,20 @@
 using Lutra.Keyspace.Alarms;
+using Lutra.Keyspace.Apply;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
-using Lutra.Keyspace.Following;
-using Lutra.Keyspace.Snapshots;
+using Lutra.Keyspace.Counting;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Ranges;
+using Lutra.Keyspace.Reads;
+using Lutra.Keyspace.Views;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Ahead;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Store;
 
 /// <summary>
 /// The state machine: the versioned map, and leases, users, alarms and other small states, all stored in a <see cref="TableStore"/>. Apply
@@ -349,7 +356,7 @@ internal sealed class KeyspaceStore : IDisposable
 
     private AppliedEntry ApplyConfiguration(in Entry entry)
     {
-        CoveragePoints.ConfigurationApplied.Hit();
+        KeyspaceCoverage.ConfigurationApplied.Hit();
         configuration = Configuration.Decode(entry.Payload.Span);
         tables.Put(TableKeys.Configuration, entry.Index.Value, entry.Payload.Span);
         return default;

@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Views;
 
 /// <summary>
 /// Combines the checksums of consecutive parts, from the last part to the first. A CRC is linear: that of A followed by B is

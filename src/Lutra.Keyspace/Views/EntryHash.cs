@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Lutra.Storage.Bytes;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Views;
 
 /// <summary>The first half of a SHA-256 over entries that are written one after the other.</summary>
 internal sealed class EntryHash : IDisposable

@@ -1,7 +1,8 @@
+using Lutra.Keyspace.Layout;
 using Lutra.Raft;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Views;
 
 /// <summary>
 /// A range of the entries that clients can still read: the versions of their keys, the index by revision, and the stamps. It is the same on

@@ -1,11 +1,16 @@
 using Lutra.Keyspace.Alarms;
 using Lutra.Keyspace.Auth;
-using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Counting;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Ranges;
+using Lutra.Keyspace.Reads;
 using Lutra.Raft;
 using Lutra.Storage.Scheduling;
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Views;
 
 /// <summary>A consistent view of the keyspace, for one thread at a time. Long reads block nobody.</summary>
 internal sealed class KeyspaceView : IDisposable

@@ -1,6 +1,7 @@
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Layout;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Views;
 
 /// <summary>Hashes one piece of the history in short steps. Used by one thread at a time. Disposes its view.</summary>
 internal sealed class PieceHasher : IDisposable

@@ -1,10 +1,12 @@
-using Lutra.Keyspace.Snapshots.Etcd;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Layout.Etcd;
+using Lutra.Keyspace.Reads;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Checksums;
 using Lutra.Storage.Scheduling;
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Views;
 
 /// <summary>
 /// Computes etcd's HashKV in slices: CRC32C over the word "key", then over key and value of each version as etcd stores them, in the order
@@ -46,7 +48,7 @@ internal sealed class RevisionHasher(long upTo, long floor, long memoryBytes, in
         Changes,
     }
 
-    /// <inheritdoc cref="Following.FollowState.RaisedTo"/>
+    /// <inheritdoc cref="Model.FollowState.RaisedTo"/>
     public long RaisedTo { get; init; }
 
     /// <summary>The memory that it may hold between slices.</summary>

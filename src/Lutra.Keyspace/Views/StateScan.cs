@@ -1,6 +1,7 @@
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Layout;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Views;
 
 /// <summary>
 /// Reads every live entry in table order, and hashes them (lengths, key, version, value). It skips entries that a merge would drop, because

@@ -1,3 +1,4 @@
+using Lutra.Abstractions;
 using Lutra.Node.Watches;
 
 namespace Lutra.Node.Admission;

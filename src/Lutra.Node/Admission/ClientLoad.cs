@@ -1,5 +1,6 @@
 using System.Text;
-using Lutra.Keyspace;
+using Lutra.Abstractions.Values;
+using Lutra.Keyspace.Model;
 using Lutra.Node.Watches;
 
 namespace Lutra.Node.Admission;

@@ -1,3 +1,5 @@
+using Lutra.Abstractions.Values;
+
 namespace Lutra.Node.Admission;
 
 /// <summary>Remembers the latest wrong passwords, to find clients that keep sending one. Thread-safe.</summary>

@@ -1,7 +1,6 @@
-using Lutra.Keyspace;
-using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Peers;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Peers.Messages;
 
 namespace Lutra.Node.Admission;
 

@@ -1,3 +1,5 @@
+using Lutra.Abstractions.Threading;
+
 namespace Lutra.Node.Admission;
 
 /// <summary>

@@ -1,6 +1,8 @@
-using Lutra.Keyspace;
-using Lutra.Keyspace.Auth;
-using Lutra.Node.Loop;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Ranges;
+using Lutra.Keyspace.Store;
+using Lutra.Node.Model.Reports;
+using Lutra.Node.Replica.Loop;
 
 namespace Lutra.Node.Admission;
 

@@ -1,5 +1,6 @@
-using Lutra.Keyspace;
-using Lutra.Node.State;
+using Lutra.Keyspace.Reads;
+using Lutra.Node.Model;
+using Lutra.Node.Replica.State;
 
 namespace Lutra.Node.Admission;
 

@@ -1,6 +1,7 @@
-using Lutra.Node;
-using Lutra.Node.Backup;
-using Lutra.Node.Restore;
+using Lutra.Node.Backup.Reading;
+using Lutra.Node.Backup.Restore;
+using Lutra.Node.Backup.Tools;
+using Lutra.Node.Model.Options;
 
 namespace Lutra;
 

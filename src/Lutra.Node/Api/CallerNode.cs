@@ -1,17 +1,21 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
-using Lutra.Keyspace;
-using Lutra.Keyspace.Auth;
+using Lutra.Abstractions.Operations;
 using Lutra.Keyspace.Commands;
-using Lutra.Keyspace.Following;
-using Lutra.Node;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
 using Lutra.Node.Admission;
-using Lutra.Node.Api;
-using Lutra.Node.Hosting;
-using Lutra.Node.Peers;
+using Lutra.Node.Api.Audit;
+using Lutra.Node.Api.Calls;
+using Lutra.Node.Api.Handlers;
+using Lutra.Node.Api.Host;
+using Lutra.Node.Api.Results;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Reports;
+using Lutra.Node.Peers.Messages;
 using Lutra.Node.Watches;
 
-namespace Lutra;
+namespace Lutra.Node.Api;
 
 /// <summary>
 /// The node as one client sees it. Every call is allowed or refused (<see cref="LutraException"/>: user required, denied, auth revision

@@ -1,4 +1,5 @@
-using Lutra.Node.Maintenance;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Replica.Maintenance;
 
 namespace Lutra.Node.Api;
 

@@ -1,10 +1,19 @@
 using System.Collections.Immutable;
-using Lutra.Keyspace;
+using Lutra.Abstractions.Coordination;
+using Lutra.Abstractions.Failures;
 using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
 using Lutra.Node;
 using Lutra.Node.Admission;
 using Lutra.Node.Api;
-using Lutra.Node.Hosting;
+using Lutra.Node.Api.Calls;
+using Lutra.Node.Api.Handlers;
+using Lutra.Node.Api.Host;
+using Lutra.Node.Api.Results;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Model.Reports;
 using Lutra.Node.Platform;
 using Lutra.Tls;
 
@@ -52,7 +61,7 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     /// <summary>The leader, if it is another node and this node knows it. Does not contact other nodes.</summary>
     internal LeaderHint? LeaderElsewhere => Running?.LeaderElsewhere;
 
-    /// <inheritdoc cref="Node.Latency.LatencyMonitor.IsDegraded"/>
+    /// <inheritdoc cref="Node.Replica.Latency.LatencyMonitor.IsDegraded"/>
     internal bool IsDegraded => Running is { IsDegraded: true };
 
     /// <summary>How long there has been no known leader; zero if there is one or there is no cluster.</summary>

@@ -1,6 +1,6 @@
-using Lutra.Node.Api;
+using Lutra.Node.Api.Handlers;
 
-namespace Lutra;
+namespace Lutra.Node.Api;
 
 /// <summary>A watch for callers that poll many watches without a task for each. Not thread-safe.</summary>
 internal sealed class NodeWatch : IDisposable

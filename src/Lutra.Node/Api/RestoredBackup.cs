@@ -1,4 +1,4 @@
-using Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
 using Lutra.Node.Restore;
 
 namespace Lutra;

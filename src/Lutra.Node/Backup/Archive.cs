@@ -1,3 +1,6 @@
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Model.Options;
+
 namespace Lutra.Node.Backup;
 
 /// <summary>A destination with a key, for one thread that may block.</summary>

@@ -1,3 +1,5 @@
+using Lutra.Node.Backup.Format;
+
 namespace Lutra.Node.Backup;
 
 /// <summary>What a timeline can restore, judged by the names of its objects. Lists them once, without keeping those of the log.</summary>

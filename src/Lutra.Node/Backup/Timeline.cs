@@ -1,3 +1,5 @@
+using Lutra.Node.Backup.Format;
+
 namespace Lutra.Node.Backup;
 
 /// <summary>

@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
-using Lutra.Keyspace.Snapshots;
-using Lutra.Node.Peers;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
 namespace Lutra.Node.Formation;

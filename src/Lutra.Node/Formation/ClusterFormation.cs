@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
-using Lutra.Node.Peers;
+using Lutra.Node.Model;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
 namespace Lutra.Node.Formation;

@@ -1,4 +1,7 @@
-using Lutra.Node.Peers;
+using Lutra.Abstractions.Values;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
 namespace Lutra.Node.Formation;

@@ -1,6 +1,9 @@
 using System.Collections.Immutable;
-using Lutra.Node.Peers;
+using Lutra.Abstractions.Values;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 using Lutra.Node.Peers.Frames;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
 namespace Lutra.Node.Formation;

@@ -1,4 +1,7 @@
 using System.Net;
+using Lutra.Abstractions;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 using Lutra.Raft;
 
 namespace Lutra.Node.Formation;
@@ -13,7 +16,7 @@ internal sealed class OwnUrls(UrlOptions options)
 
     public string PeerAddress { get; private set; } = options.Own.PeerAddress;
 
-    /// <inheritdoc cref="Peers.Hello.ConfiguredAddress"/>
+    /// <inheritdoc cref="Peers.Messages.Hello.ConfiguredAddress"/>
     public string? ConfiguredAddress =>
         options.PeerListeners.Any(url => url.NormalAddress == PeerAddress) ? null
         : PeerAddress != options.Own.PeerAddress && options.HasPeerUrls ? options.Own.PeerAddress

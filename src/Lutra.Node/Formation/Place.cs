@@ -1,3 +1,4 @@
+using Lutra.Abstractions.Values;
 using Lutra.Node.Peers.Frames;
 
 namespace Lutra.Node.Formation;
@@ -10,11 +11,11 @@ internal sealed record Place(string Label, string PeerAddress, string ClientAddr
     public static Place? Of(string peerAddress, string? clientAddress, string? label, out string? fault)
     {
         fault = null;
-        if (Node.PeerAddress.TryParse(peerAddress, out var peerFault) is not { } peer)
+        if (Model.PeerAddress.TryParse(peerAddress, out var peerFault) is not { } peer)
             fault = $"'{PrintableText.Of(peerAddress)}' is not a valid address: {peerFault}.";
-        else if (Node.PeerAddress.TryParse(clientAddress ?? peerAddress, out var clientFault) is not { } client)
+        else if (Model.PeerAddress.TryParse(clientAddress ?? peerAddress, out var clientFault) is not { } client)
             fault = $"'{PrintableText.Of(clientAddress!)}' is not a valid address: {clientFault}.";
-        else if (label is { Length: > 0 } && Node.Label.TryParse(label, out var labelFault) is null)
+        else if (label is { Length: > 0 } && Model.Label.TryParse(label, out var labelFault) is null)
             fault = $"'{PrintableText.Of(label)}' is not a valid id: {labelFault}.";
         else if (!ClusterProposalFormat.IsShort(peer.ToString()) || !ClusterProposalFormat.IsShort(client.ToString()))
             fault = $"An address can have at most {ClusterProposalFormat.AddressBytesMax} bytes.";

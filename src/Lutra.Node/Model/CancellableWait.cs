@@ -1,4 +1,4 @@
-namespace Lutra.Node;
+namespace Lutra.Node.Model;
 
 /// <summary>
 /// Like <see cref="Task.WaitAsync(CancellationToken)"/>, without an allocation if the task has completed or the token cannot be cancelled.

@@ -1,6 +1,6 @@
 using Lutra.Raft;
 
-namespace Lutra.Node;
+namespace Lutra.Node.Model;
 
 /// <summary>Code paths that the simulator must reach.</summary>
 internal static class CoveragePoints

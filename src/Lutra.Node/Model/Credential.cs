@@ -1,4 +1,4 @@
-namespace Lutra.Node;
+namespace Lutra.Node.Model;
 
 internal enum CredentialKind : byte
 {

@@ -1,7 +1,8 @@
 using System.Security.Cryptography;
 using System.Text;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Node;
+namespace Lutra.Node.Model;
 
 /// <summary>
 /// etcd takes any text as the name of a member or the token of a cluster. One that Lutra does not take is replaced by a text that is

@@ -1,6 +1,7 @@
 using System.Net;
+using Lutra.Abstractions;
 
-namespace Lutra.Node;
+namespace Lutra.Node.Model;
 
 /// <summary>An address with the scheme <c>http</c> or <c>https</c>, which is how etcd names listeners and members.</summary>
 /// <param name="Address">host:port as it was written, or the path of a Unix socket.</param>

@@ -1,4 +1,6 @@
-namespace Lutra.Node;
+using Lutra.Node.Model.Reports;
+
+namespace Lutra.Node.Model;
 
 /// <summary>The connection of a node to the store that its cluster follows. The hosting program provides it. Thread-safe.</summary>
 internal interface IFollower

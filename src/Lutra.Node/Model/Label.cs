@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Lutra.Node;
+namespace Lutra.Node.Model;
 
 /// <summary>
 /// The id that users give a node (<c>--id</c>): a positive integer or a name. It names the node's folder, so it only contains characters

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Lutra.Node;
+namespace Lutra.Node.Model;
 
 /// <summary>
 /// A member as etcd's API shows it. It is stored in the member's attributes as "PEER-URLS CLIENT-URLS NAME", with commas between URLs.

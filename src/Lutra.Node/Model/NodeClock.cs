@@ -1,4 +1,4 @@
-namespace Lutra.Node;
+namespace Lutra.Node.Model;
 
 /// <summary>A monotonic clock for all waits, and the wall clock, which only stamps commands because it may jump.</summary>
 internal sealed class NodeClock(TimeProvider time)

@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Lutra.Abstractions;
 
-namespace Lutra.Node;
+namespace Lutra.Node.Model;
 
 /// <summary>A normalized host and port: lower case, IPv6 in brackets and shortened, "localhost" if the host is missing.</summary>
 internal readonly record struct PeerAddress(string Host, int Port)

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Lutra.Node;
+namespace Lutra.Node.Model;
 
 /// <summary>Shortens messages to the length that the receiver accepts.</summary>
 internal static class TextLimit

@@ -1,4 +1,7 @@
+using Lutra.Node.Model.Options;
+using Lutra.Node.Model.Reports;
 using Lutra.Node.Peers.Links;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
 namespace Lutra.Node.Peers;

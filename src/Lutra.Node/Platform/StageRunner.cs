@@ -1,3 +1,4 @@
+using Lutra.Abstractions.Threading;
 using Lutra.Storage.Scheduling;
 
 namespace Lutra.Node.Platform;

@@ -1,3 +1,5 @@
+using Lutra.Abstractions.Threading;
+
 namespace Lutra.Node.Platform;
 
 /// <summary>A thread that runs stages one after the other.</summary>

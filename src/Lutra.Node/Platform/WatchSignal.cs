@@ -1,4 +1,5 @@
 using System.Threading.Tasks.Sources;
+using Lutra.Abstractions.Threading;
 
 namespace Lutra.Node.Platform;
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Lutra.Abstractions.Threading;
 
 namespace Lutra.Node.Platform;
 

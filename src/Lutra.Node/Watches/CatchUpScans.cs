@@ -1,4 +1,8 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Reads;
+using Lutra.Keyspace.Store;
+using Lutra.Keyspace.Views;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 using Lutra.Storage.Files;
 
 namespace Lutra.Node.Watches;

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
-using Lutra.Keyspace;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Reads;
 
 namespace Lutra.Node.Watches;
 

@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using Lutra.Keyspace;
+using Lutra.Keyspace.Reads;
 
 namespace Lutra.Node.Watches;
 

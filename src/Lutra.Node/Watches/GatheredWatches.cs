@@ -1,3 +1,4 @@
+using Lutra.Node.Model.Options;
 using Lutra.Storage.Scheduling;
 
 namespace Lutra.Node.Watches;

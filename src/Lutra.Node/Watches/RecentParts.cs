@@ -1,4 +1,4 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Reads;
 
 namespace Lutra.Node.Watches;
 

@@ -1,4 +1,5 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Reads;
+using Lutra.Node.Model;
 
 namespace Lutra.Node.Watches;
 

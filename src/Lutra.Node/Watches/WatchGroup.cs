@@ -1,5 +1,9 @@
-using Lutra.Keyspace;
-using Lutra.Storage.Tables;
+using Lutra.Keyspace.Reads;
+using Lutra.Keyspace.Store;
+using Lutra.Keyspace.Views;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
+using Lutra.Storage.Tables.Ahead;
 
 namespace Lutra.Node.Watches;
 

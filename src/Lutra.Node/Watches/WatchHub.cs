@@ -1,8 +1,11 @@
 using System.Collections.Concurrent;
-using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Reads;
+using Lutra.Keyspace.Store;
+using Lutra.Keyspace.Views;
+using Lutra.Node.Model.Options;
 using Lutra.Storage.Scheduling;
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Ahead;
 
 namespace Lutra.Node.Watches;
 

@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
-using Lutra.Keyspace;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Reads;
 
 namespace Lutra.Node.Watches;
 

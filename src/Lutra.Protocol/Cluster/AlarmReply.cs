@@ -1,4 +1,4 @@
-namespace Lutra.Protocol;
+namespace Lutra.Protocol.Cluster;
 
 /// <summary>A raised alarm.</summary>
 /// <param name="MemberId">In hexadecimal.</param>

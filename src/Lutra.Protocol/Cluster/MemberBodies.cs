@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
+using Lutra.Protocol.Json;
 
-namespace Lutra.Protocol;
+namespace Lutra.Protocol.Cluster;
 
 /// <summary>A member to add or to replace another. The address may be in any one of three fields, the label in either of two.</summary>
 internal sealed record MemberBody

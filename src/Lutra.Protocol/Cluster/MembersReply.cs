@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
+using Lutra.Protocol.Json;
 
-namespace Lutra.Protocol;
+namespace Lutra.Protocol.Cluster;
 
 internal sealed record MembersReply(string Cluster, IReadOnlyList<MemberReply> Members);
 

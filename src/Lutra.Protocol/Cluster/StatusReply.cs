@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
+using Lutra.Protocol.Json;
 
-namespace Lutra.Protocol;
+namespace Lutra.Protocol.Cluster;
 
 /// <summary>The state of a node. Some values appear under several names, for different clients.</summary>
 internal sealed record StatusReply

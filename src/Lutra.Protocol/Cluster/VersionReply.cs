@@ -1,4 +1,4 @@
-namespace Lutra.Protocol;
+namespace Lutra.Protocol.Cluster;
 
 /// <summary>etcd's version reply, with Lutra's own version added.</summary>
 /// <param name="Etcdserver">The etcd release whose API is implemented.</param>

@@ -1,6 +1,7 @@
-using static Lutra.Protocol.GrpcStatusCode;
+using Lutra.Protocol.Http;
+using static Lutra.Protocol.Etcd.GrpcStatusCode;
 
-namespace Lutra.Protocol;
+namespace Lutra.Protocol.Etcd;
 
 /// <summary>An error of etcd's API. Clients match on both code and text, so neither may change.</summary>
 /// <param name="Problem">Its equivalent among the <see cref="ProblemCodes"/>; null: clients go by the status code.</param>

@@ -1,4 +1,4 @@
-namespace Lutra.Protocol;
+namespace Lutra.Protocol.Etcd;
 
 /// <summary>gRPC's status codes.</summary>
 internal enum GrpcStatusCode

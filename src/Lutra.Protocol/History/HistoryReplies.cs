@@ -1,4 +1,6 @@
-namespace Lutra.Protocol;
+using Lutra.Protocol.Keys;
+
+namespace Lutra.Protocol.History;
 
 /// <summary>A page of changes, or of what an undo did with them.</summary>
 /// <param name="Revision">The last revision that the request covers; of an undo, the store's revision after it.</param>

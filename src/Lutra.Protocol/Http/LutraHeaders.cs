@@ -1,4 +1,4 @@
-namespace Lutra.Protocol;
+namespace Lutra.Protocol.Http;
 
 /// <summary>Lutra's own headers, and the protocol name for peers.</summary>
 internal static class LutraHeaders

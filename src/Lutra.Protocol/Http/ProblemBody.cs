@@ -1,6 +1,8 @@
 using System.Text.Json.Serialization;
+using Lutra.Protocol.Cluster;
+using Lutra.Protocol.Json;
 
-namespace Lutra.Protocol;
+namespace Lutra.Protocol.Http;
 
 /// <summary>An error: the members of RFC 9457, and <c>error</c>, <c>code</c> and <c>leader_id</c> for clients that expect those.</summary>
 internal sealed record ProblemBody

@@ -1,4 +1,4 @@
-namespace Lutra.Protocol;
+namespace Lutra.Protocol.Http;
 
 /// <summary>The values of <c>code</c> in errors. They do not change; the texts beside them may.</summary>
 internal static class ProblemCodes

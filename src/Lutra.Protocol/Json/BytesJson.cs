@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using System.Text.Unicode;
 
-namespace Lutra.Protocol;
+namespace Lutra.Protocol.Json;
 
 /// <summary>
 /// Encodes bytes in JSON: valid UTF-8 as a string (<c>"key":"otter"</c>), anything else as base64 under the name with the suffix

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Lutra.Protocol;
+namespace Lutra.Protocol.Json;
 
 /// <summary>Writes a node's label as a number if it is a positive integer, otherwise as a string. Reads both.</summary>
 internal sealed class LabelConverter : JsonConverter<string>

@@ -1,8 +1,16 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Lutra.Protocol.Cluster;
+using Lutra.Protocol.History;
+using Lutra.Protocol.Http;
+using Lutra.Protocol.Keys;
+using Lutra.Protocol.Leases;
+using Lutra.Protocol.Transactions;
+using Lutra.Protocol.Users;
+using Lutra.Protocol.Watches;
 
-namespace Lutra.Protocol;
+namespace Lutra.Protocol.Json;
 
 /// <summary>
 /// Source-generated JSON for all bodies. Names are in snake case, and absent means null. Unknown members are refused in requests

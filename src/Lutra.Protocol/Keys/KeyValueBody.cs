@@ -1,7 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Lutra.Protocol.Json;
 
-namespace Lutra.Protocol;
+namespace Lutra.Protocol.Keys;
 
 /// <summary>
 /// One version of a key: <c>{"key":"name","value":"otter","revision":7,"create_revision":5,"version":2,"lease":0,"exists":true}</c>, with

@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Lutra.Protocol;
+namespace Lutra.Protocol.Keys;
 
 /// <summary>The answer to a put.</summary>
 /// <param name="Revision">The revision of the write.</param>

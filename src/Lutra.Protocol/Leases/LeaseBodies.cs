@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
+using Lutra.Protocol.Json;
 
-namespace Lutra.Protocol;
+namespace Lutra.Protocol.Leases;
 
 internal sealed record GrantBody
 {

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Lutra.Protocol;
+namespace Lutra.Protocol.Operators;
 
 /// <summary>Something that is wrong with a cluster, or soon will be.</summary>
 /// <param name="Code">The kind of fault, one of those in docs/reference/doctor.md. Unlike the text, it never changes.</param>

@@ -1,4 +1,4 @@
-namespace Lutra.Protocol;
+namespace Lutra.Protocol.Operators;
 
 /// <summary>The paths of reports, of a standby and of the continuous backup. A request to any of them can be repeated.</summary>
 internal static class OperatorPaths

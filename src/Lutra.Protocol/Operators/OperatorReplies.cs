@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Lutra.Protocol;
+namespace Lutra.Protocol.Operators;
 
 /// <summary>The response to <c>GET /doctor</c>.</summary>
 /// <param name="Answering">The members that are reachable.</param>

@@ -1,4 +1,4 @@
-namespace Lutra.Protocol;
+namespace Lutra.Protocol.Transactions;
 
 /// <summary>A request to drop versions that were overwritten or deleted before a revision.</summary>
 internal sealed record CompactBody

@@ -1,4 +1,4 @@
-namespace Lutra.Protocol;
+namespace Lutra.Protocol.Transactions;
 
 /// <summary>The values of <c>sort</c>.</summary>
 internal static class SortNames

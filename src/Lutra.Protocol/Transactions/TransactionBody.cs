@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
+using Lutra.Protocol.Keys;
 
-namespace Lutra.Protocol;
+namespace Lutra.Protocol.Transactions;
 
 /// <summary>
 /// A transaction: runs <c>then</c> if every compare holds, otherwise <c>else</c>, atomically.

@@ -1,4 +1,6 @@
-namespace Lutra.Protocol;
+using Lutra.Protocol.Transactions;
+
+namespace Lutra.Protocol.Users;
 
 /// <param name="Enabled">Whether authentication is enabled.</param>
 /// <param name="AuthRevision">Counts the changes of users and roles, from 1.</param>

@@ -1,4 +1,6 @@
-namespace Lutra.Protocol;
+using Lutra.Protocol.Keys;
+
+namespace Lutra.Protocol.Watches;
 
 /// <summary>A message of a watch: all changes of one revision, or progress if there are no events.</summary>
 internal sealed record WatchReply(long Revision, IReadOnlyList<WatchEventReply> Events);

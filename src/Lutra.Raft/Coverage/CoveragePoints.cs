@@ -1,4 +1,4 @@
-namespace Lutra.Raft;
+namespace Lutra.Raft.Coverage;
 
 /// <summary>The coverage points of this project, each named after the event that tests must reach; see <see cref="Mark"/>.</summary>
 internal static class CoveragePoints

@@ -1,4 +1,4 @@
-namespace Lutra.Raft;
+namespace Lutra.Raft.Driver;
 
 /// <summary>
 /// Holds messages back until the term and the vote on which they rely are durable (pitfalls E01, E02). Messages that rely on the log are

@@ -1,4 +1,4 @@
-namespace Lutra.Raft;
+namespace Lutra.Raft.Elections;
 
 /// <summary>
 /// Counts the ticks since the last sign of a leader. Each timeout is a new random number from electionTicks to twice that, from this node's

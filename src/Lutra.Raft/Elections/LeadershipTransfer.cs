@@ -1,4 +1,6 @@
-namespace Lutra.Raft;
+using Lutra.Raft.Replication;
+
+namespace Lutra.Raft.Elections;
 
 /// <summary>
 /// A transfer of leadership to another voter (pitfall E16). Proposals are refused from the start. <see cref="TimeoutNow"/> is sent once the

@@ -1,4 +1,6 @@
-namespace Lutra.Raft;
+using Lutra.Raft.Coverage;
+
+namespace Lutra.Raft.Elections;
 
 /// <summary>Handles the term of a message, before the role sees the message.</summary>
 internal static class TermRules

@@ -1,4 +1,4 @@
-namespace Lutra.Raft;
+namespace Lutra.Raft.Log;
 
 /// <summary>
 /// The newest entries of the log with their payloads, in a ring: everything that is not durable and applied yet, and some older ones.

@@ -1,4 +1,6 @@
-namespace Lutra.Raft;
+using Lutra.Raft.Coverage;
+
+namespace Lutra.Raft.Log;
 
 /// <summary>
 /// The log as the core sees it: all terms, the payloads of the newest entries, and how much is durable. The applied entries in memory are

@@ -1,4 +1,4 @@
-namespace Lutra.Raft;
+namespace Lutra.Raft.Log;
 
 /// <summary>
 /// The terms of the whole log as runs of equal terms, so that its size depends on the number of leaders. Covers the log from <see

@@ -1,4 +1,6 @@
-namespace Lutra.Raft;
+using Lutra.Raft.Coverage;
+
+namespace Lutra.Raft.Log;
 
 /// <summary>
 /// Tracks which entries were submitted to the disk and which are durable. A completion names the last position of a write. It counts only

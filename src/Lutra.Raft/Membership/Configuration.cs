@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
+using Lutra.Raft.Membership;
 
 namespace Lutra.Raft;
 

@@ -1,4 +1,6 @@
-namespace Lutra.Raft;
+using Lutra.Raft.Quorum;
+
+namespace Lutra.Raft.Membership;
 
 /// <summary>Changes a configuration: in one step if the voters stay the same, otherwise with a joint configuration in between.</summary>
 internal static class ConfigurationChange

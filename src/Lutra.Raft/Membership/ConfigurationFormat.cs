@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 
-namespace Lutra.Raft;
+namespace Lutra.Raft.Membership;
 
 /// <summary>
 /// The encoding of a <see cref="Configuration"/>, little-endian and unique:

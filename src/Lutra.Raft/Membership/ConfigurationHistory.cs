@@ -1,4 +1,4 @@
-namespace Lutra.Raft;
+namespace Lutra.Raft.Membership;
 
 /// <summary>
 /// The configurations that still matter: the last committed one and all later ones. The newest is in force, committed or not. If its entry

@@ -1,4 +1,4 @@
-namespace Lutra.Raft;
+namespace Lutra.Raft.Membership;
 
 /// <summary>The rules for every configuration, from disk, from a peer or in a proposal. Others are refused.</summary>
 internal static class ConfigurationRules

@@ -1,4 +1,4 @@
-namespace Lutra.Raft;
+namespace Lutra.Raft.Messages;
 
 /// <summary>The requirements for every message. Others are ignored: their sender is hostile, broken or from another cluster.</summary>
 internal static class MessageRules

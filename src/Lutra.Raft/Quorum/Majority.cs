@@ -1,4 +1,4 @@
-namespace Lutra.Raft;
+namespace Lutra.Raft.Quorum;
 
 /// <summary>The arithmetic of majorities.</summary>
 internal static class Majority

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
+using Lutra.Raft.Replication;
 
-namespace Lutra.Raft;
+namespace Lutra.Raft.Quorum;
 
 /// <summary>
 /// A partner is a follower that forms a quorum with the leader alone, as both followers of three voters do. It needs no third node to

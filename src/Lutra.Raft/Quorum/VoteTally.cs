@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Lutra.Raft;
+namespace Lutra.Raft.Quorum;
 
 /// <summary>The votes of one election, each counted once (pitfall E05).</summary>
 internal sealed class VoteTally

@@ -1,4 +1,6 @@
-namespace Lutra.Raft;
+using Lutra.Raft.Coverage;
+
+namespace Lutra.Raft.Reads;
 
 /// <summary>
 /// Reads for which this node asks its leader. Those that gather between two outputs share one request, named after the first of them. Each

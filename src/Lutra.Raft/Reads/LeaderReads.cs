@@ -1,4 +1,4 @@
-namespace Lutra.Raft;
+namespace Lutra.Raft.Reads;
 
 /// <summary>A read that a leader must confirm: its own, or that of a follower.</summary>
 internal readonly record struct WaitingRead(NodeId Origin, ulong Read);

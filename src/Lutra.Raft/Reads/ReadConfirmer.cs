@@ -1,4 +1,8 @@
-namespace Lutra.Raft;
+using Lutra.Raft.Coverage;
+using Lutra.Raft.Quorum;
+using Lutra.Raft.Replication;
+
+namespace Lutra.Raft.Reads;
 
 /// <summary>Decides when a leader answers a request for a read index, and with which index.</summary>
 internal sealed class ReadConfirmer(RaftState state, Followers followers, Partners partners)

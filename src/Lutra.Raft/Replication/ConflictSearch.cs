@@ -1,4 +1,6 @@
-namespace Lutra.Raft;
+using Lutra.Raft.Log;
+
+namespace Lutra.Raft.Replication;
 
 /// <summary>
 /// Finds the last common entry of a leader's and a follower's log, with about one request for each conflicting term (Raft paper, end of

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
+using Lutra.Raft.Quorum;
 
-namespace Lutra.Raft;
+namespace Lutra.Raft.Replication;
 
 /// <summary>
 /// All nodes to which a leader sends, ordered by id, and what the voters among them have reached together: in both halves of a joint

@@ -1,4 +1,4 @@
-namespace Lutra.Raft;
+namespace Lutra.Raft.Replication;
 
 /// <summary>
 /// The appends in flight to one follower, limited in number and in bytes, so that a slow follower needs only limited memory (pitfall F03).

@@ -1,4 +1,7 @@
-namespace Lutra.Raft;
+using Lutra.Raft.Coverage;
+using Lutra.Raft.Reads;
+
+namespace Lutra.Raft.Replication;
 
 /// <summary>
 /// How a follower or learner handles its leader's messages in one term. A confirmation covers only what is on this node's disk, and waits

@@ -1,4 +1,8 @@
-namespace Lutra.Raft;
+using Lutra.Raft.Coverage;
+using Lutra.Raft.Log;
+using Lutra.Raft.Quorum;
+
+namespace Lutra.Raft.Replication;
 
 /// <summary>Decides what a leader sends to a follower, once for each output, so that gathered entries are sent together.</summary>
 internal sealed class Replicator(RaftState state, Partners partners)

@@ -1,4 +1,7 @@
-namespace Lutra.Raft;
+using Lutra.Raft.Coverage;
+using Lutra.Raft.Quorum;
+
+namespace Lutra.Raft.Roles;
 
 /// <summary>
 /// A voter that has started an election: it has entered a new term, votes for itself and asks the others (Raft paper, section 5.2).

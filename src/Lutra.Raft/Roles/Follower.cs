@@ -1,4 +1,7 @@
-namespace Lutra.Raft;
+using Lutra.Raft.Coverage;
+using Lutra.Raft.Replication;
+
+namespace Lutra.Raft.Roles;
 
 /// <summary>A voter that follows a leader, or waits for one until its election timeout (Raft paper, section 5.2).</summary>
 internal sealed class Follower(RaftState state, ReplicationReceiver receiver) : FollowingRole(state, receiver)

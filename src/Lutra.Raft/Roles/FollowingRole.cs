@@ -1,4 +1,6 @@
-namespace Lutra.Raft;
+using Lutra.Raft.Replication;
+
+namespace Lutra.Raft.Roles;
 
 /// <summary>The common behaviour of followers and learners.</summary>
 internal abstract class FollowingRole(RaftState state, ReplicationReceiver receiver) : Role(state)

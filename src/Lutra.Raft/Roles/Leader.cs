@@ -1,4 +1,12 @@
-namespace Lutra.Raft;
+using Lutra.Raft.Coverage;
+using Lutra.Raft.Elections;
+using Lutra.Raft.Log;
+using Lutra.Raft.Membership;
+using Lutra.Raft.Quorum;
+using Lutra.Raft.Reads;
+using Lutra.Raft.Replication;
+
+namespace Lutra.Raft.Roles;
 
 /// <summary>
 /// The leader of a term: appends entries and replicates them to all other nodes (Raft paper, sections 5.3, 5.4, 6 and 8).

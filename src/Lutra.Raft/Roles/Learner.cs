@@ -1,4 +1,7 @@
-namespace Lutra.Raft;
+using Lutra.Raft.Coverage;
+using Lutra.Raft.Replication;
+
+namespace Lutra.Raft.Roles;
 
 /// <summary>
 /// A node that is not a voter, as far as it knows. It follows a leader and votes when asked, because it may have become a voter without

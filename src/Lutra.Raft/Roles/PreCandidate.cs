@@ -1,4 +1,7 @@
-namespace Lutra.Raft;
+using Lutra.Raft.Coverage;
+using Lutra.Raft.Quorum;
+
+namespace Lutra.Raft.Roles;
 
 /// <summary>
 /// A voter without a leader that asks whether the others would vote for it, before it starts a new term (Raft thesis, section 9.6).

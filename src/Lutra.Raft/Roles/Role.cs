@@ -1,4 +1,6 @@
-namespace Lutra.Raft;
+using Lutra.Raft.Coverage;
+
+namespace Lutra.Raft.Roles;
 
 /// <summary>
 /// The behaviour of a node in one role. The defaults are for a node that neither leads nor follows. A role is never used again after it was

@@ -1,8 +1,10 @@
 using System.Text.Json;
 using Lutra.Node;
 using Lutra.Node.Admission;
-using Lutra.Node.Api;
-using Lutra.Protocol;
+using Lutra.Node.Api.Audit;
+using Lutra.Node.Model;
+using Lutra.Protocol.Etcd;
+using Lutra.Protocol.Http;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Logging;

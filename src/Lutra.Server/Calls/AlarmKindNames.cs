@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Lutra.Protocol;
+using Lutra.Protocol.Cluster;
 
 namespace Lutra.Server.Calls;
 

@@ -1,4 +1,4 @@
-namespace Lutra.Server.Etcd;
+namespace Lutra.Server.Calls;
 
 /// <summary>
 /// The etcd release whose API and semantics are implemented. etcd's clients choose features by these numbers and expect plain x.y.z.

@@ -1,3 +1,5 @@
+using Lutra.Abstractions.Threading;
+
 namespace Lutra.Server.Calls;
 
 /// <summary>Cancels a stream that requires a leader after three election timeouts without one, whatever it waits for.</summary>

@@ -1,3 +1,5 @@
+using Lutra.Abstractions.Transactions;
+
 namespace Lutra.Server.Calls;
 
 /// <summary>A call's key in the queue of a lock or an election.</summary>

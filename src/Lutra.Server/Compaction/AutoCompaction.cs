@@ -1,4 +1,4 @@
-using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
 using Lutra.Node;
 using Lutra.Node.Api;
 using Lutra.Server.Logging;

@@ -1,5 +1,9 @@
 using System.Text;
-using Lutra.Documents;
+using Lutra.Abstractions;
+using Lutra.Abstractions.Coordination;
+using Lutra.Abstractions.Documents;
+using Lutra.Abstractions.History;
+using Lutra.Abstractions.Transactions;
 using Lutra.Server.Diffs;
 
 namespace Lutra.Server.Copies;

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
-using Lutra.Documents;
-using Lutra.Secrets;
+using Lutra.Abstractions.Documents;
+using Lutra.Extensions.Hosting.Secrets;
 
 namespace Lutra.Server.Diffs;
 

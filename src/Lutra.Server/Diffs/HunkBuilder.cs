@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using DiffPlex.Model;
+using Lutra.Abstractions.Values;
 
 namespace Lutra.Server.Diffs;
 

@@ -1,4 +1,4 @@
-using Lutra.Secrets;
+using Lutra.Extensions.Hosting.Secrets;
 
 namespace Lutra.Server.Diffs;
 

@@ -1,5 +1,6 @@
 using System.Text;
-using Lutra.Documents;
+using Lutra.Abstractions;
+using Lutra.Abstractions.Documents;
 
 namespace Lutra.Server.Diffs;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Lutra.Secrets;
+using Lutra.Extensions.Hosting.Secrets;
 
 namespace Lutra.Server.Diffs;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Lutra.Node.Api;
-using Lutra.Server.Logging;
+using Lutra.Node.Api.Reports;
+using Lutra.Server.Text;
 
 namespace Lutra.Server.Doctor;
 

@@ -1,8 +1,11 @@
 using System.Text.Json;
-using Lutra.Node;
 using Lutra.Node.Api;
-using Lutra.Node.Platform;
-using Lutra.Protocol;
+using Lutra.Node.Api.Reports;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Model.Reports;
+using Lutra.Node.Platform.Network;
+using Lutra.Protocol.Http;
+using Lutra.Protocol.Operators;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Doctor.Checks;
 using Lutra.Server.Rest;

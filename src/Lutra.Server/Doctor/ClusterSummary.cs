@@ -1,8 +1,8 @@
-using Lutra.Node;
-using Lutra.Node.Api;
-using Lutra.Protocol;
+using Lutra.Node.Api.Reports;
+using Lutra.Node.Model.Reports;
+using Lutra.Protocol.Operators;
 using Lutra.Server.Doctor.Checks;
-using Lutra.Server.Logging;
+using Lutra.Server.Text;
 
 namespace Lutra.Server.Doctor;
 

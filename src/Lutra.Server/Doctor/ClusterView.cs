@@ -1,5 +1,6 @@
-using Lutra.Node;
-using Lutra.Node.Api;
+using Lutra.Node.Api.Reports;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Model.Reports;
 
 namespace Lutra.Server.Doctor;
 

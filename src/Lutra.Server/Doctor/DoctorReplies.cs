@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Lutra.Node.Api;
-using Lutra.Protocol;
+using Lutra.Node.Api.Reports;
+using Lutra.Protocol.Operators;
 
 namespace Lutra.Server.Doctor;
 

@@ -1,4 +1,4 @@
-using Lutra.Protocol;
+using Lutra.Protocol.Operators;
 using Lutra.Server.Logging;
 using Microsoft.Extensions.Logging;
 

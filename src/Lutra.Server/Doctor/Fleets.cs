@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Lutra.Node.Admission;
-using Lutra.Node.Api;
-using Lutra.Server.Logging;
+using Lutra.Node.Api.Reports;
+using Lutra.Server.Text;
 
 namespace Lutra.Server.Doctor;
 

@@ -1,5 +1,6 @@
-using Lutra.Node;
-using Lutra.Server.Logging;
+using Lutra.Abstractions.Values;
+using Lutra.Node.Model.Reports;
+using Lutra.Server.Text;
 
 namespace Lutra.Server.Doctor;
 

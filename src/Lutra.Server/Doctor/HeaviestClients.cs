@@ -1,7 +1,7 @@
 using Lutra.Node.Admission;
-using Lutra.Node.Api;
-using Lutra.Server.Logging;
+using Lutra.Node.Api.Reports;
 using Lutra.Server.Metrics;
+using Lutra.Server.Text;
 
 namespace Lutra.Server.Doctor;
 

@@ -2,9 +2,9 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Net.Sockets;
-using Lutra.Node;
-using Lutra.Node.Peers;
-using Lutra.Node.Platform;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Platform.Network;
 using Lutra.Server.Tls;
 using Lutra.Tls;
 

@@ -1,6 +1,9 @@
-using Lutra.Keyspace;
-using Lutra.Keyspace.Auth;
+using Lutra.Abstractions.Threading;
+using Lutra.Abstractions.Values;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
 using Lutra.Node.Api;
+using Lutra.Node.Api.Results;
 using Lutra.Server.Rest;
 
 namespace Lutra.Server.Doctor;

@@ -1,4 +1,5 @@
-using Lutra.Node.Api;
+using Lutra.Node.Api.Reports;
+using Lutra.Node.Model.Reports;
 using Lutra.Storage.Measures;
 
 namespace Lutra.Server.Doctor;

@@ -1,4 +1,4 @@
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 using Lutra.Server.Transport.Port;
 using Lutra.Tls;
 

@@ -1,8 +1,8 @@
-using Lutra.Node;
-using Lutra.Node.Api;
+using Lutra.Node.Api.Reports;
+using Lutra.Node.Model.Reports;
+using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Auth.Workloads;
-using Lutra.Server.Logging;
-using Lutra.Server.Options;
+using Lutra.Server.Text;
 using Lutra.Tls;
 
 namespace Lutra.Server.Doctor;

@@ -1,5 +1,6 @@
 using System.Globalization;
-using Lutra.Node.Api;
+using Lutra.Node.Api.Reports;
+using Lutra.Node.Model.Reports;
 
 namespace Lutra.Server.Doctor;
 

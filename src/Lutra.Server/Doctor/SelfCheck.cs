@@ -1,4 +1,4 @@
-using Lutra.Protocol;
+using Lutra.Protocol.Operators;
 using Lutra.Server.Doctor.Checks;
 using Lutra.Server.Logging;
 using Lutra.Tls;

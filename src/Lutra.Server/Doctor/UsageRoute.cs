@@ -1,7 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
-using Lutra.Keyspace;
+using Lutra.Keyspace.Reads;
+using Lutra.Node.Api;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest;
 

@@ -1,8 +1,11 @@
 using Google.Protobuf;
-using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
 using Lutra.Node.Admission;
 using Lutra.Node.Api;
-using Lutra.Protocol;
+using Lutra.Node.Api.Audit;
+using Lutra.Node.Model.Reports;
+using Lutra.Protocol.Etcd;
+using Lutra.Protocol.Http;
 using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Etcd.Grpc;

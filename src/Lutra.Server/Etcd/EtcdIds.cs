@@ -1,3 +1,4 @@
+using Lutra.Node.Model.Reports;
 using Lutra.Server.Etcd.Wire;
 
 namespace Lutra.Server.Etcd;

@@ -1,6 +1,6 @@
 using Lutra.Node.Admission;
-using Lutra.Node.Api;
-using Lutra.Protocol;
+using Lutra.Node.Api.Audit;
+using Lutra.Protocol.Etcd;
 using Lutra.Server.Calls;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Logging;

@@ -1,4 +1,4 @@
-using Lutra.Node.Api;
+using Lutra.Node.Api.Audit;
 using Lutra.Server.Logging;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;

@@ -1,3 +1,4 @@
+using Lutra.Abstractions.Values;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,4 +1,5 @@
-using Lutra.Node.Api;
+using Lutra.Node.Api.Audit;
+using Lutra.Node.Api.Host;
 using Microsoft.Extensions.Logging;
 
 namespace Lutra.Server.Logging;

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Lutra.Abstractions.Values;
 
 namespace Lutra.Server.Logging;
 

@@ -1,5 +1,7 @@
-using Lutra.Node;
+using Lutra.Abstractions.Threading;
 using Lutra.Node.Admission;
+using Lutra.Node.Model.Options;
+using Lutra.Server.Text;
 using Microsoft.Extensions.Logging;
 
 namespace Lutra.Server.Logging;

@@ -1,3 +1,5 @@
+using Lutra.Node.Model.Reports;
+
 namespace Lutra.Server.Metrics;
 
 /// <summary>Metrics about continuous backup. docs/reference/metrics.md describes each.</summary>

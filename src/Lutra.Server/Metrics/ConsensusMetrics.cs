@@ -1,4 +1,5 @@
-using Lutra.Node;
+using Lutra.Node.Model.Reports;
+using Lutra.Protocol.Cluster;
 
 namespace Lutra.Server.Metrics;
 
@@ -7,9 +8,9 @@ internal static class ConsensusMetrics
 {
     private static readonly (NodeRole Role, string Name)[] Roles =
     [
-        (NodeRole.Waiting, Protocol.RoleNames.Waiting), (NodeRole.Follower, Protocol.RoleNames.Follower),
-        (NodeRole.PreCandidate, Protocol.RoleNames.PreCandidate), (NodeRole.Candidate, Protocol.RoleNames.Candidate),
-        (NodeRole.Leader, Protocol.RoleNames.Leader), (NodeRole.Learner, Protocol.RoleNames.Learner),
+        (NodeRole.Waiting, RoleNames.Waiting), (NodeRole.Follower, RoleNames.Follower),
+        (NodeRole.PreCandidate, RoleNames.PreCandidate), (NodeRole.Candidate, RoleNames.Candidate),
+        (NodeRole.Leader, RoleNames.Leader), (NodeRole.Learner, RoleNames.Learner),
     ];
 
     public static void Write(MetricsText text, NodeReport report)

@@ -1,6 +1,6 @@
 using System.Globalization;
+using Lutra.Node.Model.Reports;
 using Lutra.Server.Calls;
-using Lutra.Server.Etcd;
 using Lutra.Storage.Measures;
 
 namespace Lutra.Server.Metrics;

@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 using Google.Protobuf.Reflection;
-using Lutra.Protocol;
+using Lutra.Protocol.Etcd;
 using Lutra.Storage.Measures;
 using Pb = Lutra.Protocol.Etcd;
 

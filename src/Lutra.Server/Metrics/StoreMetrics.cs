@@ -1,3 +1,5 @@
+using Lutra.Node.Model.Reports;
+
 namespace Lutra.Server.Metrics;
 
 /// <summary>Metrics about requests, data and disk. docs/reference/metrics.md describes each.</summary>

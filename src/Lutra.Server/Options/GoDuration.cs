@@ -1,4 +1,6 @@
-namespace Lutra.Server.Etcd;
+using Lutra.Abstractions;
+
+namespace Lutra.Server.Options;
 
 /// <summary>
 /// Parses durations as Go does: numbers with units, such as <c>1h30m</c>, <c>5s</c> or <c>100ms</c>, up to a hundred years.

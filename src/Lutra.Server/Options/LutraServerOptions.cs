@@ -1,4 +1,5 @@
-using Lutra.Node;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 using Lutra.Server.Auth;
 using Lutra.Server.Diagnostics;
 using Lutra.Server.Etcd;

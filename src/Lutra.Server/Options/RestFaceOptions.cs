@@ -1,4 +1,5 @@
-using Lutra.Node;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Model.Reports;
 using Lutra.Server.Rest.Health;
 using Lutra.Tls;
 

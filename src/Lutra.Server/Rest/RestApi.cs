@@ -1,7 +1,10 @@
-using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
 using Lutra.Node.Admission;
 using Lutra.Node.Api;
-using Lutra.Protocol;
+using Lutra.Node.Api.Audit;
+using Lutra.Node.Model.Reports;
+using Lutra.Protocol.Http;
+using Lutra.Protocol.Operators;
 using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
@@ -79,7 +82,7 @@ internal sealed class RestApi
     public GrpcCounters? GrpcCounters { get; init; }
 
     /// <summary>The findings of the node's last check of itself.</summary>
-    public Func<IReadOnlyList<Protocol.Finding>> Findings { get; init; } = static () => [];
+    public Func<IReadOnlyList<Finding>> Findings { get; init; } = static () => [];
 
     /// <summary>Null if the host application accepts the connections.</summary>
     public int? ConnectionsMax { get; init; }
@@ -124,7 +127,7 @@ internal sealed class RestApi
         var (target, path, route, values) = match;
         var client = Accounts.Of(http);
         if (LocalNode() is { IsDegraded: true })
-            http.Response.Headers[Protocol.LutraHeaders.Degraded] = "1";
+            http.Response.Headers[LutraHeaders.Degraded] = "1";
         if (route is null)
         {
             var problem = path is null ? Problem.NoSuchPath : Problem.WrongMethod(http.Request.Method, path.Methods);

@@ -1,7 +1,8 @@
 using System.Globalization;
 using Lutra.Node.Admission;
 using Lutra.Node.Api;
-using Lutra.Protocol;
+using Lutra.Node.Api.Audit;
+using Lutra.Protocol.Http;
 using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;

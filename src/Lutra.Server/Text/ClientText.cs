@@ -1,4 +1,6 @@
-namespace Lutra.Server.Logging;
+using Lutra.Abstractions.Values;
+
+namespace Lutra.Server.Text;
 
 /// <summary>Describes a client and its kind of request, for the log and for findings.</summary>
 internal static class ClientText

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Lutra.Server.Logging;
+namespace Lutra.Server.Text;
 
 /// <summary>Numbers as people read them.</summary>
 internal static class Figures

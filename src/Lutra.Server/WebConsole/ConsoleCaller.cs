@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
 using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Diffs;

@@ -1,5 +1,7 @@
 using System.Text.Json;
-using Lutra.Protocol;
+using Lutra.Abstractions;
+using Lutra.Protocol.Http;
+using Lutra.Protocol.Json;
 using Lutra.Server.Rest;
 
 namespace Lutra.Server.WebConsole;

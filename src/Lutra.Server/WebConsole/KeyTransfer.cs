@@ -1,5 +1,8 @@
-using Lutra.Documents;
-using Lutra.Protocol;
+using Lutra.Abstractions.Documents;
+using Lutra.Abstractions.Transactions;
+using Lutra.Protocol.History;
+using Lutra.Protocol.Http;
+using Lutra.Protocol.Json;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Copies;
 using Lutra.Server.Diffs;

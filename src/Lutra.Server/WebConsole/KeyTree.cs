@@ -1,5 +1,6 @@
 using System.Text.Json;
-using Lutra.Protocol;
+using Lutra.Protocol.Http;
+using Lutra.Protocol.Json;
 using Lutra.Server.Rest;
 using Lutra.Server.Rest.Keys;
 

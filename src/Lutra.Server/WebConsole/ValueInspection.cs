@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Text;
-using Lutra.Secrets;
+using Lutra.Extensions.Hosting.Secrets;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Diffs;
 using Lutra.Server.Rest;

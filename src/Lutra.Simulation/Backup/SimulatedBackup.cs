@@ -1,5 +1,9 @@
 using Lutra.Node.Backup;
-using Lutra.Node.Loop;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Backup.Reading;
+using Lutra.Node.Backup.Writing;
+using Lutra.Node.Replica.Context;
+using Lutra.Node.Replica.Loop;
 using Lutra.Simulation.Scheduling;
 
 namespace Lutra.Simulation.Backup;

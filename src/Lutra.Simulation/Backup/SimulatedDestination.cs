@@ -1,5 +1,7 @@
 using System.Text;
 using Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Backup.Reading;
 using Lutra.Node.Platform;
 
 namespace Lutra.Simulation.Backup;

@@ -1,8 +1,9 @@
-using Lutra.Keyspace.Commands;
-using Lutra.Node;
-using Lutra.Node.Context;
-using Lutra.Node.Loop;
-using Lutra.Node.Peers;
+using Lutra.Abstractions;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Model;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Context;
+using Lutra.Node.Replica.Loop;
 using Lutra.Raft;
 using Lutra.Simulation.Backup;
 using Lutra.Simulation.Disk;

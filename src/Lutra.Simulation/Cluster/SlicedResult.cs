@@ -1,5 +1,6 @@
-using Lutra.Keyspace;
-using Lutra.Node.Api;
+using Lutra.Keyspace.Ranges;
+using Lutra.Keyspace.Reads;
+using Lutra.Node.Api.Handlers;
 using Lutra.Simulation.Scheduling;
 
 namespace Lutra.Simulation.Cluster;

@@ -1,4 +1,4 @@
-using Lutra.Node.Loop;
+using Lutra.Node.Replica.Loop;
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
 
@@ -25,7 +25,7 @@ internal sealed class StoredValue
     public static bool CanBePut(SimulatedNode node) => node.Loop?.Replica?.Tables is { IsInstalling: false, HasOpenBatch: false };
 
     /// <summary>Changes a bit in the newest value of a key, as bad memory does before a write.</summary>
-    public static StoredValue Change(Replica replica, ReadOnlySpan<byte> key)
+    public static StoredValue Change(RunningReplica replica, ReadOnlySpan<byte> key)
     {
         byte[] tableKey = [Space, .. key];
         var tables = replica.Tables;
@@ -37,7 +37,7 @@ internal sealed class StoredValue
     }
 
     /// <summary>Restores the right value, like an operator who replaces a node's data.</summary>
-    public void Correct(Replica replica) => Put(replica.Tables, right);
+    public void Correct(RunningReplica replica) => Put(replica.Tables, right);
 
     /// <summary>Whether a node has the wrong value; null: it cannot be read now.</summary>
     public bool? IsAt(SimulatedNode node)

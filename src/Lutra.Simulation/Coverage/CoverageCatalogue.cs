@@ -14,10 +14,10 @@ internal static class CoverageCatalogue
     /// <summary>Sorted by name.</summary>
     public static IReadOnlyList<NamedCoveragePoint> All { get; } =
     [
-        .. PointsOf("raft", typeof(Raft.CoveragePoints))
+        .. PointsOf("raft", typeof(Raft.Coverage.CoveragePoints))
             .Concat(PointsOf("storage", typeof(Storage.CoveragePoints)))
-            .Concat(PointsOf("keyspace", typeof(Keyspace.CoveragePoints)))
-            .Concat(PointsOf("node", typeof(Node.CoveragePoints)))
+            .Concat(PointsOf("keyspace", typeof(Keyspace.Model.KeyspaceCoverage)))
+            .Concat(PointsOf("node", typeof(Node.Model.CoveragePoints)))
             .Concat(TakeoverCoverage.All)
             .OrderBy(point => point.Name, StringComparer.Ordinal),
     ];

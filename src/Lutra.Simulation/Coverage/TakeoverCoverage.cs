@@ -1,4 +1,6 @@
+using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Model;
 using Lutra.Raft;
 
 namespace Lutra.Simulation.Coverage;

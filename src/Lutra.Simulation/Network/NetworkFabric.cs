@@ -1,3 +1,4 @@
+using Lutra.Abstractions;
 using Lutra.Simulation.Scheduling;
 
 namespace Lutra.Simulation.Network;

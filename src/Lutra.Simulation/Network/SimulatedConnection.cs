@@ -1,4 +1,4 @@
-using Lutra.Node.Peers;
+using Lutra.Node.Peers.Links;
 
 namespace Lutra.Simulation.Network;
 

@@ -1,4 +1,4 @@
-using Lutra.Node.Peers;
+using Lutra.Node.Peers.Links;
 using Lutra.Simulation.Scheduling;
 
 namespace Lutra.Simulation.Network;

@@ -1,5 +1,5 @@
-using Lutra.Node.Peers;
 using Lutra.Node.Peers.Frames;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
 

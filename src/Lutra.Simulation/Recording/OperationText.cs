@@ -1,5 +1,4 @@
 using System.Text;
-using Lutra.Keyspace.Alarms;
 using Lutra.Keyspace.Commands;
 
 namespace Lutra.Simulation.Recording;

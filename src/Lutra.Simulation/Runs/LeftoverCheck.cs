@@ -1,8 +1,8 @@
+using Lutra.Node.Replica.Loop;
 using Lutra.Raft;
 using Lutra.Simulation.Cluster;
 using Lutra.Storage.Log.Format;
-using Lutra.Storage.Tables;
-using Replica = Lutra.Node.Loop.Replica;
+using Lutra.Storage.Tables.Manifests;
 
 namespace Lutra.Simulation.Runs;
 
@@ -33,7 +33,7 @@ internal static class LeftoverCheck
 
     // Only whole segments are deleted. Entries that are also in tables can lie in the current segment, so a second such segment is a leak.
     // A node that died between writing a table and cutting the log cuts it with the next table.
-    private static string? LogOf(SimulatedNode node, Replica replica, LogPosition durable)
+    private static string? LogOf(SimulatedNode node, RunningReplica replica, LogPosition durable)
     {
         if (replica.Storage.OpenedAt == durable)
             return null;

@@ -1,4 +1,4 @@
-using Lutra.Node.Loop;
+using Lutra.Node.Replica.Loop;
 using Lutra.Simulation.Cluster;
 
 namespace Lutra.Simulation.Runs;
@@ -11,7 +11,7 @@ internal static class NodeSummary
             + $"commit {replica.Raft.Commit}, applied {replica.Keyspace.Applied.Index}{RoomOf(node, replica)}"
         : $"node {node.Label} {(node.IsUp ? "without a replica" : node.Failure is { } failure ? $"down ({failure.Message})" : "down")}";
 
-    private static string RoomOf(SimulatedNode node, Replica replica)
+    private static string RoomOf(SimulatedNode node, RunningReplica replica)
     {
         if (replica.Maintenance.Space.HasRoom)
             return "";

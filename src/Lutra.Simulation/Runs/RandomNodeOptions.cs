@@ -1,4 +1,4 @@
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 using Lutra.Raft;
 using Lutra.Simulation.Scheduling;
 using Lutra.Storage.Log;

@@ -1,4 +1,4 @@
-using Lutra.Node.Context;
+using Lutra.Node.Replica.Context;
 using Lutra.Raft;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Disk;

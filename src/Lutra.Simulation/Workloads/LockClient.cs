@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Leases;
+using Lutra.Node.Peers.Messages;
 using Lutra.Simulation.Cluster;
 
 namespace Lutra.Simulation.Workloads;

@@ -1,6 +1,6 @@
-using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Leases;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Peers.Messages;
 using Lutra.Simulation.Cluster;
 
 namespace Lutra.Simulation.Workloads;

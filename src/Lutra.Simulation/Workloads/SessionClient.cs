@@ -1,5 +1,5 @@
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Leases;
+using Lutra.Node.Peers.Messages;
 using Lutra.Simulation.Cluster;
 
 namespace Lutra.Simulation.Workloads;

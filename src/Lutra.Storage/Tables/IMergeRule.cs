@@ -1,3 +1,5 @@
+using Lutra.Storage.Tables.Reading;
+
 namespace Lutra.Storage.Tables;
 
 /// <summary>Decides which entries a merge may drop. The tables themselves know only bytes.</summary>

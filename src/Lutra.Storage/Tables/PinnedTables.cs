@@ -1,4 +1,6 @@
 using Lutra.Raft;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Reading;
 
 namespace Lutra.Storage.Tables;
 

@@ -1,5 +1,8 @@
 using Lutra.Raft;
 using Lutra.Storage.Files;
+using Lutra.Storage.Tables.Blobs;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Manifests;
 
 namespace Lutra.Storage.Tables;
 

@@ -1,4 +1,6 @@
 using Lutra.Storage.Files;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Manifests;
 
 namespace Lutra.Storage.Tables;
 

@@ -1,5 +1,7 @@
 using Lutra.Raft;
 using Lutra.Storage.Files;
+using Lutra.Storage.Tables.Maintenance;
+using Lutra.Storage.Tables.Manifests;
 
 namespace Lutra.Storage.Tables;
 

@@ -3,6 +3,13 @@ using Lutra.Raft;
 using Lutra.Storage.Files;
 using Lutra.Storage.Measures;
 using Lutra.Storage.Scheduling;
+using Lutra.Storage.Tables.Ahead;
+using Lutra.Storage.Tables.Blobs;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Maintenance;
+using Lutra.Storage.Tables.Manifests;
+using Lutra.Storage.Tables.Memory;
+using Lutra.Storage.Tables.Reading;
 
 namespace Lutra.Storage.Tables;
 

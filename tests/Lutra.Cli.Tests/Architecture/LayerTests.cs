@@ -40,6 +40,17 @@ public sealed class LayerTests
     }
 
     [Fact]
+    public void The_namespace_of_a_file_without_public_types_is_its_folder() => Assert.Empty(
+        from file in Directory.EnumerateFiles(ProjectSource.Src, "*.cs", SearchOption.AllDirectories)
+        let folders = Path.GetRelativePath(ProjectSource.Src, Path.GetDirectoryName(file)!).Split(Path.DirectorySeparatorChar)
+        where !folders.Contains("obj") && !folders.Contains("bin")
+        let lines = File.ReadAllLines(file)
+        where !lines.Any(line => line.StartsWith("public ", StringComparison.Ordinal))
+        from line in lines
+        where line.StartsWith("namespace ", StringComparison.Ordinal) && line != $"namespace {string.Join('.', folders)};"
+        select file);
+
+    [Fact]
     public void Every_layer_of_the_picture_exists() => Assert.All(
         LayerPicture.Paths, path => Assert.True(Directory.Exists(Path.Combine(ProjectSource.Src, ProjectSource.Prefix + path)), path));
 }

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Lutra.Cli.Client;
+using Lutra.Cli.Commands.Keys;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 

@@ -1,8 +1,8 @@
 using Google.Protobuf;
-using Lutra.Cli.Bench.Kubernetes;
-using Lutra.Cli.Bench.Kubernetes.Objects;
-using Lutra.Cli.Bench.Kubernetes.Store;
-using Lutra.Cli.Bench.Kubernetes.Traffic;
+using Lutra.Cli.Commands.Bench.Kubernetes;
+using Lutra.Cli.Commands.Bench.Kubernetes.Objects;
+using Lutra.Cli.Commands.Bench.Kubernetes.Store;
+using Lutra.Cli.Commands.Bench.Kubernetes.Traffic;
 using Lutra.Protocol.Etcd;
 
 namespace Lutra.Cli.Tests.Bench;

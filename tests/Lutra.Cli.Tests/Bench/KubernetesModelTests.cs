@@ -4,12 +4,12 @@ using System.Diagnostics;
 using System.IO.Compression;
 using System.IO.Pipelines;
 using Google.Protobuf;
-using Lutra.Cli.Bench;
-using Lutra.Cli.Bench.Kubernetes;
-using Lutra.Cli.Bench.Kubernetes.Objects;
-using Lutra.Cli.Bench.Kubernetes.Results;
-using Lutra.Cli.Bench.Kubernetes.Store;
-using Lutra.Cli.Bench.Kubernetes.Traffic;
+using Lutra.Cli.Commands.Bench;
+using Lutra.Cli.Commands.Bench.Kubernetes;
+using Lutra.Cli.Commands.Bench.Kubernetes.Objects;
+using Lutra.Cli.Commands.Bench.Kubernetes.Results;
+using Lutra.Cli.Commands.Bench.Kubernetes.Store;
+using Lutra.Cli.Commands.Bench.Kubernetes.Traffic;
 using Lutra.Client.Grpc;
 using Lutra.Protocol.Etcd;
 

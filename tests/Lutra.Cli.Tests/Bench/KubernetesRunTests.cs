@@ -1,8 +1,8 @@
 using Google.Protobuf;
-using Lutra.Cli.Bench;
-using Lutra.Cli.Bench.Kubernetes;
-using Lutra.Cli.Bench.Kubernetes.Results;
-using Lutra.Cli.Bench.Kubernetes.Store;
+using Lutra.Cli.Commands.Bench;
+using Lutra.Cli.Commands.Bench.Kubernetes;
+using Lutra.Cli.Commands.Bench.Kubernetes.Results;
+using Lutra.Cli.Commands.Bench.Kubernetes.Store;
 using Lutra.Client;
 using Lutra.Protocol.Etcd;
 

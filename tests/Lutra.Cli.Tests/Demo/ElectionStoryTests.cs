@@ -1,4 +1,4 @@
-using Lutra.Cli.Demo;
+using Lutra.Cli.Commands.Demo;
 
 namespace Lutra.Cli.Tests.Demo;
 

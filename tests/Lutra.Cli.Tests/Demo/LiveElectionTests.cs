@@ -1,5 +1,6 @@
-using Lutra.Cli.Demo.Live;
-using Lutra.Cli.Demo.View;
+using Lutra.Cli.Commands.Demo;
+using Lutra.Cli.Commands.Demo.Live;
+using Lutra.Cli.Commands.Demo.View;
 using Lutra.Cli.Screen;
 
 namespace Lutra.Cli.Tests.Demo;
@@ -118,7 +119,7 @@ public sealed class LiveElectionTests
         Assert.DoesNotContain("\e[2J", difference, StringComparison.Ordinal);
     }
 
-    private Cli.Demo.DemoNode Lead()
+    private DemoNode Lead()
     {
         Until(() => election.Cluster.Leader is { Core.CommittedInTerm: true });
         Choose(election.Cluster.Leader!.Id.Value - 1);

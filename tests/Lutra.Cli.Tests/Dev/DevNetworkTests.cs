@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Lutra.Cli.Dev;
-using Lutra.Cli.Dev.Network;
+using Lutra.Cli.Commands.Dev;
+using Lutra.Cli.Commands.Dev.Network;
 
 namespace Lutra.Cli.Tests.Dev;
 

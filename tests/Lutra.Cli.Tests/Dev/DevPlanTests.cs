@@ -1,4 +1,4 @@
-using Lutra.Cli.Dev;
+using Lutra.Cli.Commands.Dev;
 
 namespace Lutra.Cli.Tests.Dev;
 

@@ -1,4 +1,5 @@
 using Lutra.Cli.Tests.BadInput;
+using Lutra.Keyspace.Model;
 
 namespace Lutra.Cli.Tests.Editing;
 
@@ -146,7 +147,7 @@ public sealed class AccessFileTests : IAsyncLifetime
     {
         await ApplyAsync(0, Everything);
         await node.Node.PutAsync("shop/kept", "1");
-        await node.Node.As(Keyspace.Auth.Caller.External("ci", "job", ["010"])!.Value).PutAsync("shop/wrong", "1");
+        await node.Node.As(Caller.External("ci", "job", ["010"])!.Value).PutAsync("shop/wrong", "1");
         await RunAsync(0, "revert", "--prefix", "shop/", "--to", "1", "--by", "ci:job", "--yes");
         Assert.Equal("shop/kept", await RunAsync(0, "keys", "-o", "plain"));
     }

@@ -1,6 +1,6 @@
-using Lutra.Cli.Jobs;
+using Lutra.Cli.Commands.Programs;
 using Lutra.Cli.Tests.BadInput;
-using Lutra.Secrets;
+using Lutra.Extensions.Hosting.Secrets;
 
 namespace Lutra.Cli.Tests.Editing;
 

@@ -1,4 +1,5 @@
 using Lutra.Hosting.Following;
+using Lutra.Node.Model.Options;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Cli.Tests.Following;
@@ -12,7 +13,7 @@ public sealed class ComparisonTests
         var compared = (await served.Node.PutAsync("a", "1")).Revision;
         await served.Node.CompactAsync((await served.Node.PutAsync("a", "2")).Revision);
         var settings = new FollowSettings(
-            [new Uri($"http://{served.Address}")], Tls: null, User: null, TimeSpan.FromHours(1), Node.OptionNames.Serve);
+            [new Uri($"http://{served.Address}")], Tls: null, User: null, TimeSpan.FromHours(1), OptionNames.Serve);
         using var member = new SourceMember(settings.Endpoints[0], settings);
         var context = new FollowContext(served.Node, settings, new FollowStatus(), _ => { });
         var refused = await Assert.ThrowsAsync<LutraException>(

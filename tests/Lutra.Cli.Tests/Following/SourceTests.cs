@@ -2,6 +2,9 @@ using Google.Protobuf;
 using Lutra.Client.Grpc;
 using Lutra.Hosting.Following;
 using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Model.Reports;
 using Lutra.Server.Tls;
 using Lutra.Tls;
 using Pb = Lutra.Protocol.Etcd;
@@ -96,7 +99,7 @@ public sealed class SourceTests
     [Fact]
     public void A_failure_is_reported_throughout_the_pause_before_the_next_attempt()
     {
-        var (clock, pause, report) = (new Clock(), TimeSpan.FromMinutes(15), new Node.FollowReport());
+        var (clock, pause, report) = (new Clock(), TimeSpan.FromMinutes(15), new FollowReport());
         var status = new FollowStatus(clock);
         for (var attempt = 0; attempt < 2; attempt++, clock.Elapsed += pause)
         {
@@ -121,7 +124,7 @@ public sealed class SourceTests
     }
 
     private static FollowSettings SettingsOf(string url) =>
-        new([new Uri(url)], Tls: null, User: null, TimeSpan.FromHours(1), Node.OptionNames.Serve);
+        new([new Uri(url)], Tls: null, User: null, TimeSpan.FromHours(1), OptionNames.Serve);
 
     private sealed class Clock : TimeProvider
     {

@@ -1,6 +1,6 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 
 namespace Lutra.Cli.Tests.Options;
 

@@ -1,7 +1,7 @@
-using Lutra.Cli.Etcd;
-using Lutra.Cli.Serve;
+using Lutra.Cli.Commands.Etcd;
+using Lutra.Cli.Commands.Serve;
 using Lutra.Cli.Settings;
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 using Lutra.Server;
 
 namespace Lutra.Cli.Tests.Options;

@@ -1,4 +1,4 @@
-using Lutra.Cli.Serve;
+using Lutra.Cli.Commands.Serve;
 using Lutra.Cli.Tests.BadInput;
 using Lutra.Client;
 using Lutra.Server;

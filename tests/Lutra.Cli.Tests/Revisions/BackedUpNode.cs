@@ -2,6 +2,7 @@ using Lutra.Cli.Input;
 using Lutra.Cli.Tests.BadInput;
 using Lutra.Client;
 using Lutra.Node.Backup;
+using Lutra.Node.Backup.Tools;
 
 namespace Lutra.Cli.Tests.Revisions;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Lutra.Cli.Tests.BadInput;
-using Lutra.Node.Backup;
+using Lutra.Node.Backup.Tools;
 
 namespace Lutra.Cli.Tests.Revisions;
 

@@ -1,8 +1,8 @@
-using Lutra.Cli.Jobs;
-using Lutra.Cli.Jobs.Rollouts;
+using Lutra.Cli.Commands.Programs;
+using Lutra.Cli.Commands.Programs.Rollouts;
 using Lutra.Cli.Output;
 using Lutra.Cli.Supervision;
-using Lutra.Secrets;
+using Lutra.Extensions.Hosting.Secrets;
 
 namespace Lutra.Cli.Tests.Rollouts;
 

@@ -1,4 +1,4 @@
-using Lutra.Cli.Jobs.Rollouts;
+using Lutra.Cli.Commands.Programs.Rollouts;
 using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Tests.Rollouts;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Lutra.Cli.Jobs.Rollouts;
+using Lutra.Cli.Commands.Programs.Rollouts;
 using Lutra.Cli.Tests.BadInput;
 
 namespace Lutra.Cli.Tests.Rollouts;

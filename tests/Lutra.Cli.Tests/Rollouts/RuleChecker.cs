@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using Lutra.Cli.Jobs.Rollouts;
+using Lutra.Cli.Commands.Programs.Rollouts;
 
 namespace Lutra.Cli.Tests.Rollouts;
 

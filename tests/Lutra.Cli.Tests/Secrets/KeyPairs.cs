@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Lutra.Secrets;
+using Lutra.Extensions.Hosting.Secrets;
 
 namespace Lutra.Cli.Tests.Secrets;
 

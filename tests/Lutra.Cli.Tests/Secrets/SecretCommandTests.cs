@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Lutra.Cli.Secrets;
+using Lutra.Cli.Commands.Secrets;
 using Lutra.Cli.Tests.BadInput;
-using Lutra.Secrets;
+using Lutra.Extensions.Hosting.Secrets;
 
 namespace Lutra.Cli.Tests.Secrets;
 

@@ -1,4 +1,4 @@
-using Lutra.Secrets;
+using Lutra.Extensions.Hosting.Secrets;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 

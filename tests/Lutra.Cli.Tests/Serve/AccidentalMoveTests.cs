@@ -1,4 +1,4 @@
-using Lutra.Node.Hosting;
+using Lutra.Node.Backup.Tools;
 
 namespace Lutra.Cli.Tests.Serve;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using Lutra.Cli.Serve;
+using Lutra.Cli.Commands.Serve;
 using Lutra.Cli.Settings;
 using Lutra.Hosting;
 using Lutra.Server;

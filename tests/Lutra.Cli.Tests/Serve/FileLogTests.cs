@@ -1,6 +1,6 @@
-using Lutra.Cli.Serve;
-using Lutra.Node;
-using Lutra.Node.Api;
+using Lutra.Cli.Commands.Serve;
+using Lutra.Node.Api.Host;
+using Lutra.Node.Model.Options;
 using Microsoft.Extensions.Logging;
 
 namespace Lutra.Cli.Tests.Serve;

@@ -1,6 +1,6 @@
-using Lutra.Cli.Etcd;
-using Lutra.Cli.Serve;
-using Lutra.Node;
+using Lutra.Cli.Commands.Etcd;
+using Lutra.Cli.Commands.Serve;
+using Lutra.Node.Model.Options;
 
 namespace Lutra.Cli.Tests.Serve;
 

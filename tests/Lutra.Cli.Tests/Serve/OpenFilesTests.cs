@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using Lutra.Cli.Serve;
+using Lutra.Cli.Commands.Serve;
 
 namespace Lutra.Cli.Tests.Serve;
 

@@ -1,4 +1,4 @@
-using Lutra.Cli.Shell.Editing;
+using Lutra.Cli.Commands.Shell.Editing;
 
 namespace Lutra.Cli.Tests.Shell;
 

@@ -1,4 +1,4 @@
-using Lutra.Cli.Shell;
+using Lutra.Cli.Commands.Shell;
 
 namespace Lutra.Cli.Tests.Shell;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Lutra.Cli.Shell.Editing;
+using Lutra.Cli.Commands.Shell.Editing;
 
 namespace Lutra.Cli.Tests.Shell;
 

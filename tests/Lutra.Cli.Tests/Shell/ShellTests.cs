@@ -1,6 +1,6 @@
+using Lutra.Cli.Commands.Shell;
+using Lutra.Cli.Commands.Shell.Editing;
 using Lutra.Cli.Output;
-using Lutra.Cli.Shell;
-using Lutra.Cli.Shell.Editing;
 
 namespace Lutra.Cli.Tests.Shell;
 

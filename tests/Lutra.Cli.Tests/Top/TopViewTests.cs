@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Lutra.Cli.Top;
+using Lutra.Cli.Commands.Top;
 using Lutra.Server.Doctor;
 
 namespace Lutra.Cli.Tests.Top;

@@ -1,5 +1,5 @@
 using Lutra.Client.Grpc;
-using Lutra.Protocol;
+using Lutra.Protocol.Http;
 
 namespace Lutra.Client.Tests.Grpc;
 

@@ -1,7 +1,7 @@
 using System.Buffers.Text;
 using System.Text;
 using System.Threading.Channels;
-using Lutra.Client.Login;
+using Lutra.Client.Tokens;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Lutra.Client.Tests.Login;

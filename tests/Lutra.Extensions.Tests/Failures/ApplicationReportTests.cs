@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Lutra.Abstractions.Failures;
 using Lutra.Client;
 using Lutra.Extensions.Tests.Support;
 using Lutra.Server;

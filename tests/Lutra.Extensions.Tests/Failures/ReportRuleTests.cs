@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Lutra.Abstractions.Failures;
 
 namespace Lutra.Extensions.Tests.Failures;
 

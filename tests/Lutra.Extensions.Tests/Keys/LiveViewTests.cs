@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using Lutra.Abstractions.Views;
 using Lutra.Extensions.Tests.Support;
 
 namespace Lutra.Extensions.Tests.Keys;

@@ -1,5 +1,6 @@
 using Lutra.Client;
 using Lutra.Extensions.Tests.Support;
+using Lutra.Keyspace.Model;
 
 namespace Lutra.Extensions.Tests.Keys;
 
@@ -8,7 +9,7 @@ public sealed class StoreKinds() : TheoryData<string>("node", "grpc", "rest")
 {
     internal static ILutraClient Open(RunningStore store, string kind) => kind switch
     {
-        "node" => store.Node.As(Keyspace.Auth.Caller.Inside),
+        "node" => store.Node.As(Caller.Inside),
         "grpc" => store.Connect(),
         _ => store.Connect(LutraTransport.Rest),
     };

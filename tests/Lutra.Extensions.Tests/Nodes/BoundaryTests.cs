@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Lutra.Abstractions.Threading;
 using Lutra.Extensions.Tests.Support;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

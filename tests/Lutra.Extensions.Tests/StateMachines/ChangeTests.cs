@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
+using Lutra.Abstractions.StateMachines.Log;
 using Lutra.Extensions.Tests.Support;
-using Lutra.StateMachines;
 
 namespace Lutra.Extensions.Tests.StateMachines;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Lutra.StateMachines;
+using Lutra.Abstractions.StateMachines.Json;
 
 namespace Lutra.Extensions.Tests.StateMachines;
 

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json.Serialization;
-using Lutra.StateMachines;
+using Lutra.Abstractions.StateMachines.Json;
+using Lutra.Abstractions.StateMachines.Log;
 
 namespace Lutra.Extensions.Tests.StateMachines;
 

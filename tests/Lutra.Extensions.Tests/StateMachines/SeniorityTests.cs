@@ -1,5 +1,6 @@
+using Lutra.Abstractions.StateMachines.Copy;
+using Lutra.Abstractions.StateMachines.Log;
 using Lutra.Extensions.Tests.Support;
-using Lutra.StateMachines;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using static Lutra.Extensions.Tests.StateMachines.HallHost;
 

@@ -1,4 +1,5 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Store;
 using Lutra.Raft;
 using Lutra.Simulation.Disk;
 using Lutra.Simulation.Scheduling;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 
 namespace Lutra.Fuzz.Targets;
 

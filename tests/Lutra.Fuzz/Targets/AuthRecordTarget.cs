@@ -1,5 +1,6 @@
 using System.Text;
-using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Fuzz.Targets;

@@ -1,5 +1,5 @@
 using System.Text;
-using Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text;
 using Lutra.Client.Rest;
-using Lutra.Protocol;
+using Lutra.Protocol.Http;
 
 namespace Lutra.Fuzz.Targets;
 

@@ -1,5 +1,5 @@
-using Lutra.Keyspace;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Tests.Model;
 
 namespace Lutra.Fuzz.Targets;

@@ -1,7 +1,6 @@
 using System.Text;
 using Lutra.Server.Auth;
 using Lutra.Server.Calls.Auth;
-using Lutra.Server.Etcd;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Options;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Lutra.Cli.Etcd;
+using Lutra.Cli.Commands.Etcd;
 
 namespace Lutra.Fuzz.Targets;
 

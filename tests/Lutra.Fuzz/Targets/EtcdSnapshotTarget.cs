@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
-using Lutra.Keyspace;
-using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Snapshots.Etcd;
+using Lutra.Keyspace.Store;
 using Lutra.Keyspace.Tests.Model;
 using Lutra.Raft;
 using Lutra.Simulation.Disk;

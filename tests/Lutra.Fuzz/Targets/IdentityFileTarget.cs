@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Lutra.Node.Identity;
+using Lutra.Node.Formation.Identity;
 using Lutra.Storage.Files;
 
 namespace Lutra.Fuzz.Targets;

@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
-using Lutra.Node;
 using Lutra.Node.Formation;
-using Lutra.Node.Identity;
-using Lutra.Node.Peers;
+using Lutra.Node.Formation.Identity;
+using Lutra.Node.Model;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 using Lutra.Storage.Checksums;
 

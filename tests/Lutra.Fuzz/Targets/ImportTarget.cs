@@ -1,5 +1,5 @@
 using System.Text;
-using Lutra.Cli.Transfer;
+using Lutra.Cli.Commands.Transfer;
 
 namespace Lutra.Fuzz.Targets;
 

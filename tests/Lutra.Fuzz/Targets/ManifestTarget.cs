@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using Lutra.Raft;
 using Lutra.Storage.Checksums;
 using Lutra.Storage.Files;
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Manifests;
 
 namespace Lutra.Fuzz.Targets;
 

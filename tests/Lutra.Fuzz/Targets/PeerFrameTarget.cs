@@ -1,4 +1,5 @@
 using Lutra.Node.Peers.Frames;
+using Lutra.Node.Peers.Messages;
 using Lutra.Node.Tests.Peers.Frames;
 using Lutra.Storage.Bytes;
 
@@ -27,7 +28,7 @@ internal sealed class PeerFrameTarget : FuzzTarget
 
     public override bool IsDeclared(Exception exception) => exception is FormatException;
 
-    private static byte[] Encode(Lutra.Node.Peers.PeerFrame frame)
+    private static byte[] Encode(PeerFrame frame)
     {
         var writer = new ByteWriter();
         PeerFrameCodec.Write(writer, frame);

@@ -1,7 +1,9 @@
 using System.Buffers.Binary;
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 using Lutra.Node.Peers;
 using Lutra.Node.Peers.Frames;
+using Lutra.Node.Peers.Links;
+using Lutra.Node.Peers.Messages;
 using Lutra.Node.Tests.Peers.Frames;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;

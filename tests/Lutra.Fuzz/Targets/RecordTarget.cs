@@ -1,4 +1,5 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Fuzz.Targets;

@@ -1,6 +1,10 @@
 using Lutra.Storage.Checksums;
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Blobs;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Manifests;
+using Lutra.Storage.Tables.Reading;
 
 namespace Lutra.Fuzz.Targets;
 

@@ -1,7 +1,9 @@
 using System.Text;
+using Lutra.Abstractions;
 using Lutra.Cli.Client;
 using Lutra.Client;
-using Lutra.Node;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 using Lutra.Server.Port;
 
 namespace Lutra.Fuzz.Targets;

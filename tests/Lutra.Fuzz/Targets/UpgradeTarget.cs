@@ -1,5 +1,5 @@
 using System.Text;
-using Lutra.Node.Platform;
+using Lutra.Node.Platform.Network;
 
 namespace Lutra.Fuzz.Targets;
 

@@ -1,5 +1,6 @@
 using Lutra.Keyspace.Alarms;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Keyspace.Tests.Alarms;

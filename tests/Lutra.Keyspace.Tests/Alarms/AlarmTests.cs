@@ -1,5 +1,6 @@
-using Lutra.Keyspace.Alarms;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
 using Lutra.Keyspace.Tests.Auth;
 using Lutra.Keyspace.Tests.Snapshots;
 using Lutra.Keyspace.Tests.Snapshots.Etcd;

@@ -1,4 +1,6 @@
+using Lutra.Keyspace.Apply;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
 using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace.Tests;

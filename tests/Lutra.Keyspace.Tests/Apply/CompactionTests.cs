@@ -1,4 +1,6 @@
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Store;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Files;
 using static Lutra.Keyspace.Tests.Text;

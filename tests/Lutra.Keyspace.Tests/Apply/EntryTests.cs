@@ -1,4 +1,5 @@
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 using Lutra.Raft;
 
 namespace Lutra.Keyspace.Tests;

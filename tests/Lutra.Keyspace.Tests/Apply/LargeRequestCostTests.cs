@@ -1,5 +1,8 @@
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.History;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Ranges;
+using Lutra.Keyspace.Reads;
 using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace.Tests;

@@ -1,3 +1,6 @@
+using Lutra.Keyspace.Apply;
+using Lutra.Keyspace.Reads;
+
 namespace Lutra.Keyspace.Tests;
 
 /// <summary>What the applier holds for the leases that one deletion touches.</summary>

@@ -1,4 +1,5 @@
 using System.Text;
+using Lutra.Keyspace.Reads;
 
 namespace Lutra.Keyspace.Tests;
 

@@ -1,4 +1,6 @@
 using System.Text;
+using Lutra.Keyspace.Apply;
+using Lutra.Keyspace.Model;
 
 namespace Lutra.Keyspace.Tests.Apply;
 

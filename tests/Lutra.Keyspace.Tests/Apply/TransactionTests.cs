@@ -1,4 +1,5 @@
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
 using Lutra.Keyspace.Tests.Model;
 using static Lutra.Keyspace.Tests.Text;
 

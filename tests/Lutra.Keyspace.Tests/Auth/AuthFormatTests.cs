@@ -1,7 +1,8 @@
 using FsCheck;
 using FsCheck.Fluent;
-using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
 using static Lutra.Keyspace.Tests.Auth.AuthFixture;
 

@@ -1,5 +1,6 @@
-using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
 using static Lutra.Keyspace.Tests.Auth.AuthFixture;
 
 namespace Lutra.Keyspace.Tests.Auth;

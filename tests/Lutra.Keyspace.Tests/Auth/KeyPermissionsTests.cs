@@ -1,4 +1,5 @@
 using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Commands;
 using static Lutra.Keyspace.Tests.Auth.AuthFixture;
 
 namespace Lutra.Keyspace.Tests.Auth;

@@ -1,5 +1,6 @@
-using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
 
 namespace Lutra.Keyspace.Tests.Auth;
 

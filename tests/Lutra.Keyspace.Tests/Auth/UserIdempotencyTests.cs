@@ -1,4 +1,5 @@
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 
 namespace Lutra.Keyspace.Tests.Auth;
 

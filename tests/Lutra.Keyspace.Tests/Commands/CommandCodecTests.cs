@@ -1,4 +1,5 @@
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Tests.Model;
 using Lutra.Storage.Bytes;
 using static Lutra.Keyspace.Tests.Text;

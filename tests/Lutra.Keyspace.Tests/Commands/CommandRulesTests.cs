@@ -1,4 +1,5 @@
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 using static Lutra.Keyspace.Tests.Text;
 
 namespace Lutra.Keyspace.Tests;

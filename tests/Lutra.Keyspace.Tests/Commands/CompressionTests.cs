@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace.Tests;

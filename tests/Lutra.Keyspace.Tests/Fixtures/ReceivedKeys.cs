@@ -1,3 +1,5 @@
+using Lutra.Keyspace.Model;
+
 namespace Lutra.Keyspace.Tests;
 
 /// <summary>Keeps a copy of what a reading gave.</summary>

@@ -1,7 +1,9 @@
-using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
-using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
 using Lutra.Keyspace.Snapshots;
+using Lutra.Keyspace.Views;
 using static Lutra.Keyspace.Tests.Following.FollowCopyTests;
 
 namespace Lutra.Keyspace.Tests.Following;

@@ -1,5 +1,8 @@
+using Lutra.Keyspace.Apply;
 using Lutra.Keyspace.Commands;
-using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
 
 namespace Lutra.Keyspace.Tests.Following;
 

@@ -1,4 +1,4 @@
-using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Commands;
 
 namespace Lutra.Keyspace.Tests.Following;
 

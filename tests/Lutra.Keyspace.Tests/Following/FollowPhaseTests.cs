@@ -1,7 +1,5 @@
-using Lutra.Keyspace.Alarms;
-using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
-using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Model;
 
 namespace Lutra.Keyspace.Tests.Following;
 

@@ -1,5 +1,6 @@
 using Lutra.Keyspace.Auth;
-using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 
 namespace Lutra.Keyspace.Tests.Following;
 

@@ -1,5 +1,6 @@
 using System.IO.Compression;
-using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 
 namespace Lutra.Keyspace.Tests.Following;
 

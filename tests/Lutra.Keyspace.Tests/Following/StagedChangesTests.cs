@@ -1,5 +1,5 @@
 using Lutra.Keyspace.Commands;
-using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Layout;
 using Lutra.Keyspace.Snapshots;
 using Lutra.Keyspace.Tests.Snapshots.Etcd;
 using static Lutra.Keyspace.Tests.Following.FollowCopyTests;

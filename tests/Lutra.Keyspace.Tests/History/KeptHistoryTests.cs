@@ -1,4 +1,5 @@
 using Lutra.Keyspace.History;
+using Lutra.Keyspace.Reads;
 
 namespace Lutra.Keyspace.Tests.History;
 

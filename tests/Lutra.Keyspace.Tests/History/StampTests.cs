@@ -1,5 +1,8 @@
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.History;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Views;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Keyspace.Tests.History;
@@ -76,7 +79,7 @@ public sealed class StampTests
         using var fixture = HistoryReads.Stamping();
         fixture.Put("a");
         fixture.Do(new GrantLeaseCommand(7, 60));
-        fixture.DoAs(Lutra.Keyspace.Auth.Caller.User("bob", 1), new WriteCommand(Text.Put("a", "bad") with { Lease = 7 }));
+        fixture.DoAs(Caller.User("bob", 1), new WriteCommand(Text.Put("a", "bad") with { Lease = 7 }));
         fixture.Do(new RevokeLeaseCommand(7, Term: 1));
         var (before, after) = Assert.Single(fixture.Diff(new DiffQuery(KeyRange.All, new Revision(2)), "bob"));
         Assert.Equal(2, before!.ModRevision.Value);

@@ -1,4 +1,5 @@
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
 

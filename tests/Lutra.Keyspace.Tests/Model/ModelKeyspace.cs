@@ -1,4 +1,5 @@
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Reads;
 
 namespace Lutra.Keyspace.Tests.Model;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
 
 namespace Lutra.Keyspace.Tests.Model;
 

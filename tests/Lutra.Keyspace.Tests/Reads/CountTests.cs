@@ -1,5 +1,9 @@
 using FsCheck;
 using FsCheck.Fluent;
+using Lutra.Keyspace.Counting;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Ranges;
+using Lutra.Keyspace.Reads;
 using Lutra.Storage.Files;
 using static Lutra.Keyspace.Tests.Text;
 

@@ -1,5 +1,9 @@
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
 namespace Lutra.Keyspace.Tests;
 

@@ -1,4 +1,7 @@
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
 using Lutra.Keyspace.Snapshots;
 using Lutra.Keyspace.Tests.Snapshots;
 using Lutra.Storage.Files;

@@ -1,3 +1,5 @@
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Views;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Keyspace.Tests;

@@ -1,3 +1,8 @@
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Ranges;
+using Lutra.Keyspace.Reads;
+
 namespace Lutra.Keyspace.Tests;
 
 public sealed class RangeCursorTests

@@ -1,3 +1,4 @@
+using Lutra.Keyspace.Model;
 using static Lutra.Keyspace.Tests.Text;
 
 namespace Lutra.Keyspace.Tests;

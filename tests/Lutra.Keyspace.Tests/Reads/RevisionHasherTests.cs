@@ -1,4 +1,6 @@
-using Lutra.Keyspace.Snapshots.Etcd;
+using Lutra.Keyspace.Layout.Etcd;
+using Lutra.Keyspace.Reads;
+using Lutra.Keyspace.Views;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Checksums;
 using Lutra.Storage.Scheduling;

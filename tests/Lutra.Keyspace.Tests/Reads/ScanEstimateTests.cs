@@ -1,3 +1,5 @@
+using Lutra.Keyspace.Reads;
+
 namespace Lutra.Keyspace.Tests;
 
 public sealed class ScanEstimateTests : IDisposable

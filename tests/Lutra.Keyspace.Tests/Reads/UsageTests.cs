@@ -1,5 +1,7 @@
 using System.Text;
 using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
 using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace.Tests;

@@ -1,3 +1,4 @@
+using Lutra.Keyspace.Layout;
 using Lutra.Keyspace.Tests.Snapshots;
 using Lutra.Raft;
 

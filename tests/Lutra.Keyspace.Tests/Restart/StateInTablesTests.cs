@@ -1,4 +1,5 @@
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
 using Lutra.Keyspace.Tests.Model;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;

@@ -1,3 +1,4 @@
+using Lutra.Keyspace.Layout;
 using Lutra.Raft;
 
 namespace Lutra.Keyspace.Tests.Snapshots;

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
-using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
 using Lutra.Node.Admission;
-using Lutra.Node.Api;
+using Lutra.Node.Api.Handlers;
 
 namespace Lutra.Node.Tests.Auth;
 

@@ -1,5 +1,5 @@
 using Lutra.Node.Admission;
-using Lutra.Node.Api;
+using Lutra.Node.Api.Handlers;
 
 namespace Lutra.Node.Tests.Auth;
 

@@ -1,5 +1,6 @@
 using Lutra.Keyspace.Auth;
-using Lutra.Node.Apply;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Replica.Apply;
 
 namespace Lutra.Node.Tests.Auth;
 

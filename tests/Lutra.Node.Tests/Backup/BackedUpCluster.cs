@@ -1,7 +1,10 @@
 using System.Text;
 using Lutra.Keyspace.Commands;
 using Lutra.Node.Backup;
-using Lutra.Node.Restore;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Backup.Reading;
+using Lutra.Node.Backup.Restore;
+using Lutra.Node.Model.Reports;
 using Lutra.Node.Tests.Restore;
 using Lutra.Simulation.Backup;
 using Lutra.Simulation.Cluster;

@@ -1,4 +1,5 @@
-using Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Backup.Tools;
 
 namespace Lutra.Node.Tests.Backup;
 

@@ -1,4 +1,5 @@
 using Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
 using Lutra.Raft;
 using Lutra.Simulation.Backup;
 

@@ -1,5 +1,5 @@
-using Lutra.Node.Agreement;
-using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Agreement;
 using Lutra.Raft;
 
 namespace Lutra.Node.Tests.Backup;

@@ -1,4 +1,5 @@
-using Lutra.Node.Peers;
+using Lutra.Node.Model.Reports;
+using Lutra.Node.Peers.Messages;
 using static Lutra.Node.Tests.Cluster.Requests;
 
 namespace Lutra.Node.Tests.Backup;

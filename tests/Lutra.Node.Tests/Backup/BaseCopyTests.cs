@@ -1,4 +1,5 @@
 using Lutra.Node.Backup;
+using Lutra.Node.Backup.Tools;
 using static Lutra.Node.Tests.Cluster.Requests;
 
 namespace Lutra.Node.Tests.Backup;

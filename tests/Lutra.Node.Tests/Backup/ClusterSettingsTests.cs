@@ -1,5 +1,7 @@
 using Lutra.Node.Backup;
-using Lutra.Node.Peers;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Backup.Reading;
+using Lutra.Node.Peers.Messages;
 using Lutra.Simulation.Backup;
 using static Lutra.Node.Tests.Cluster.Requests;
 

@@ -1,5 +1,7 @@
 using System.Text.RegularExpressions;
 using Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Backup.Reading;
 using Lutra.Simulation.Backup;
 using Lutra.Simulation.Cluster;
 

@@ -1,5 +1,9 @@
 using Lutra.Node.Backup;
-using Lutra.Node.Restore;
+using Lutra.Node.Backup.Reading;
+using Lutra.Node.Backup.Restore;
+using Lutra.Node.Backup.Tools;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Model.Reports;
 
 namespace Lutra.Node.Tests.Backup;
 

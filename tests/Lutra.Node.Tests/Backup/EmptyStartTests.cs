@@ -1,4 +1,4 @@
-using Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
 using static Lutra.Node.Tests.Cluster.Requests;
 
 namespace Lutra.Node.Tests.Backup;

@@ -1,5 +1,9 @@
 using System.Runtime.CompilerServices;
 using Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Backup.Reading;
+using Lutra.Node.Backup.Writing;
+using Lutra.Node.Model.Options;
 using Lutra.Raft;
 using Lutra.Simulation.Backup;
 

@@ -1,4 +1,7 @@
 using Lutra.Node.Backup;
+using Lutra.Node.Backup.Reading;
+using Lutra.Node.Backup.Tools;
+using Lutra.Node.Backup.Writing;
 using Lutra.Simulation.Backup;
 
 namespace Lutra.Node.Tests.Backup;

@@ -1,5 +1,5 @@
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
 using static Lutra.Node.Tests.Cluster.Requests;
 
 namespace Lutra.Node.Tests.Backup;

@@ -1,5 +1,7 @@
 using Lutra.Node.Backup;
-using Lutra.Node.Restore;
+using Lutra.Node.Backup.Reading;
+using Lutra.Node.Backup.Restore;
+using Lutra.Node.Backup.Tools;
 
 namespace Lutra.Node.Tests.Backup;
 

@@ -1,8 +1,9 @@
-using Lutra.Node.Agreement;
-using Lutra.Node.Backup;
-using Lutra.Node.Peers;
-using static Lutra.Node.Backup.WriterEvent;
-using static Lutra.Node.Backup.WriterState;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Backup.Writing.Plans;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Agreement;
+using static Lutra.Node.Backup.Writing.Plans.WriterEvent;
+using static Lutra.Node.Backup.Writing.Plans.WriterState;
 
 namespace Lutra.Node.Tests.Backup;
 

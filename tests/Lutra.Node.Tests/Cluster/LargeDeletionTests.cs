@@ -1,7 +1,8 @@
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Api;
-using Lutra.Node.Apply;
-using Lutra.Node.Inputs;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Api.Host;
+using Lutra.Node.Replica.Apply;
+using Lutra.Node.Replica.Inputs;
 using Lutra.Simulation.Cluster;
 using static Lutra.Node.Tests.Cluster.Requests;
 
@@ -90,7 +91,7 @@ public sealed class LargeDeletionTests
 
     private sealed class IdleWrite : ClientWrite
     {
-        public override void Applied(in Keyspace.AppliedEntry entry) => Assert.Fail("Nothing applies it.");
+        public override void Applied(in AppliedEntry entry) => Assert.Fail("Nothing applies it.");
 
         public override void Failed(LutraError error, string message) => Assert.Fail(message);
     }

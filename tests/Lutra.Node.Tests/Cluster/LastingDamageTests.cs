@@ -1,5 +1,5 @@
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Transfer;
+using Lutra.Node.Replica.Transfer;
 using Lutra.Raft;
 using Lutra.Simulation.Cluster;
 using static Lutra.Node.Tests.Cluster.Requests;

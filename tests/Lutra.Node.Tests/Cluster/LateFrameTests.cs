@@ -1,6 +1,6 @@
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Comparison;
-using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Comparison;
 using Lutra.Simulation.Cluster;
 using static Lutra.Node.Tests.Cluster.Requests;
 

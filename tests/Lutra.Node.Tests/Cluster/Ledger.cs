@@ -1,5 +1,5 @@
 using System.Text;
-using Lutra.Keyspace;
+using Lutra.Keyspace.Views;
 using Lutra.Simulation.Cluster;
 using static Lutra.Node.Tests.Cluster.Requests;
 

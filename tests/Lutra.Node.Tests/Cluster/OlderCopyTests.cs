@@ -1,4 +1,6 @@
-using Lutra.Node.Identity;
+using Lutra.Node.Api.Handlers;
+using Lutra.Node.Formation.Identity;
+using Lutra.Node.Model.Reports;
 using Lutra.Node.Tests.Members;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Disk;
@@ -436,7 +438,7 @@ public sealed class OlderCopyTests
         Assert.True(HasLogged(node, why));
         Assert.Null(cluster.Leader);
         Assert.Contains("AcceptOlderCopy=true", cluster.Put(node, "through", "1")?.Message, StringComparison.Ordinal);
-        var status = Node.Api.StatusReport.Status(node.Loop!, node.Options);
+        var status = StatusReport.Status(node.Loop!, node.Options);
         Assert.Contains(status.Waiting, line => line.Contains("AcceptOlderCopy=true", StringComparison.Ordinal));
         third.Start();
         CatchesUp(cluster, node);

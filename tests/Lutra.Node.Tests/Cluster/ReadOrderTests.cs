@@ -1,6 +1,7 @@
-using Lutra.Node.Context;
-using Lutra.Node.Inputs;
-using Lutra.Node.Requests;
+using Lutra.Node.Model;
+using Lutra.Node.Replica.Context;
+using Lutra.Node.Replica.Inputs;
+using Lutra.Node.Replica.Requests;
 using Lutra.Raft;
 using static Lutra.Node.Tests.Cluster.Requests;
 

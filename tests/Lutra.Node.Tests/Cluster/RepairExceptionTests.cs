@@ -1,4 +1,4 @@
-using Lutra.Node.Context;
+using Lutra.Node.Replica.Context;
 using Lutra.Storage.Files;
 
 namespace Lutra.Node.Tests.Cluster;

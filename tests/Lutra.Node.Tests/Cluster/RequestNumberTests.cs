@@ -1,5 +1,5 @@
 using System.Globalization;
-using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
 using Lutra.Simulation.Recording;
 using static Lutra.Node.Tests.Cluster.Requests;
 

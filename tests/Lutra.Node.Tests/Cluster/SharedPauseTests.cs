@@ -1,4 +1,5 @@
-using Lutra.Node.Api;
+using Lutra.Node.Api.Handlers;
+using Lutra.Node.Api.Host;
 using Lutra.Simulation.Cluster;
 using static Lutra.Node.Tests.Cluster.Requests;
 

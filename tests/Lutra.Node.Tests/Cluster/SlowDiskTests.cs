@@ -1,6 +1,6 @@
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Repair;
-using Lutra.Node.Replication;
+using Lutra.Node.Replica.Repair;
+using Lutra.Node.Replica.Replication;
 using Lutra.Node.Tests.Backup;
 using Lutra.Simulation.Cluster;
 using static Lutra.Node.Tests.Cluster.Requests;

@@ -1,3 +1,4 @@
+using Lutra.Abstractions.Threading;
 using Lutra.Node.Platform;
 using Lutra.Storage.Scheduling;
 

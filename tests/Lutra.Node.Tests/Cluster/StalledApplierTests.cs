@@ -1,5 +1,5 @@
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Api;
+using Lutra.Node.Api.Host;
 using Lutra.Simulation.Runs.Faults;
 using static Lutra.Node.Tests.Cluster.Requests;
 

@@ -1,4 +1,4 @@
-using Lutra.Node.Api;
+using Lutra.Node.Api.Handlers;
 using Lutra.Simulation.Cluster;
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;

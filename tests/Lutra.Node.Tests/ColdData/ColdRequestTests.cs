@@ -1,8 +1,9 @@
-using Lutra.Keyspace;
-using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
 using Lutra.Node.Platform;
 using Lutra.Node.Tests.Embedding;
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Ahead;
+using Lutra.Storage.Tables.Reading;
 using static Lutra.Node.Tests.ColdData.ColdStore;
 
 namespace Lutra.Node.Tests.ColdData;

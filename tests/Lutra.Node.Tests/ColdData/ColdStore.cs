@@ -1,6 +1,8 @@
-using Lutra.Keyspace;
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Apply;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Store;
+using Lutra.Node.Model.Reports;
+using Lutra.Node.Replica.Apply;
 using Lutra.Raft;
 using Lutra.Simulation.Disk;
 using Lutra.Simulation.Scheduling;

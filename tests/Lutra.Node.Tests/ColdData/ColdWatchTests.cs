@@ -1,4 +1,5 @@
 using Lutra.Keyspace.Commands;
+using Lutra.Node.Model.Options;
 using Lutra.Node.Watches;
 using static Lutra.Node.Tests.Cluster.Requests;
 using static Lutra.Node.Tests.ColdData.ColdStore;

@@ -1,7 +1,8 @@
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Leases;
+using Lutra.Node.Model;
+using Lutra.Node.Replica.Leases;
 using Lutra.Storage.Files;
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Ahead;
 using static Lutra.Node.Tests.ColdData.ColdStore;
 
 namespace Lutra.Node.Tests.ColdData;

@@ -1,4 +1,5 @@
-using Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Model.Options;
 using Lutra.Node.Tests.Backup;
 using static Lutra.Node.Tests.ColdData.ColdStore;
 

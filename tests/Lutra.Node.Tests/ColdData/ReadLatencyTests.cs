@@ -1,5 +1,6 @@
 using Lutra.Simulation.Scheduling;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Ahead;
 
 namespace Lutra.Node.Tests.ColdData;
 

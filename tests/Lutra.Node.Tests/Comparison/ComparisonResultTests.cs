@@ -1,4 +1,4 @@
-using Lutra.Node.Comparison;
+using Lutra.Node.Replica.Comparison;
 using Lutra.Raft;
 
 namespace Lutra.Node.Tests.Comparison;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Lutra.Node.Restore;
+using Lutra.Node.Backup.Restore;
 using Lutra.Storage.Files;
 
 namespace Lutra.Node.Tests.Embedding;

@@ -1,4 +1,4 @@
-using Lutra.Node.Api;
+using Lutra.Node.Api.Calls;
 
 namespace Lutra.Node.Tests.Embedding;
 

@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
-using Lutra.Node.Context;
-using Lutra.Node.Inputs;
-using Lutra.Node.Requests;
+using Lutra.Node.Model;
+using Lutra.Node.Replica.Context;
+using Lutra.Node.Replica.Inputs;
+using Lutra.Node.Replica.Requests;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 

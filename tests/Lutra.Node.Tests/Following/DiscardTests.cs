@@ -1,6 +1,7 @@
-using Lutra.Keyspace;
-using Lutra.Keyspace.Following;
-using Lutra.Node.Restore;
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Store;
+using Lutra.Node.Backup.Restore;
 using Lutra.Node.Tests.Backup;
 using Lutra.Node.Tests.Restore;
 using Lutra.Node.Watches;

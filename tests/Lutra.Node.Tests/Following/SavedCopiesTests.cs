@@ -1,5 +1,5 @@
 using Lutra.Keyspace.Snapshots.Etcd;
-using Lutra.Node.Api;
+using Lutra.Node.Api.Handlers;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Disk;
 using static Lutra.Node.Tests.Cluster.Requests;

@@ -1,6 +1,8 @@
-using Lutra.Keyspace;
-using Lutra.Keyspace.Auth;
-using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Reports;
 
 namespace Lutra.Node.Tests.Following;
 

@@ -1,7 +1,7 @@
-using Lutra.Node.Identity;
-using Lutra.Node.Peers;
+using Lutra.Node.Formation.Identity;
 using Lutra.Node.Peers.Frames;
-using Lutra.Node.Repair;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Repair;
 using Lutra.Node.Tests.Peers;
 using Lutra.Raft;
 using Lutra.Simulation.Disk;

@@ -1,7 +1,6 @@
 using System.Text;
-using Lutra.Node.Formation;
-using Lutra.Node.Peers;
 using Lutra.Node.Peers.Frames;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
 

@@ -1,7 +1,8 @@
 using Lutra.Node.Formation;
-using Lutra.Node.Identity;
-using Lutra.Node.Peers;
+using Lutra.Node.Formation.Identity;
+using Lutra.Node.Model;
 using Lutra.Node.Peers.Frames;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 using Lutra.Simulation.Disk;
 using Lutra.Simulation.Scheduling;

@@ -1,3 +1,5 @@
+using Lutra.Node.Model;
+
 namespace Lutra.Node.Tests.Formation;
 
 public sealed class LabelTests

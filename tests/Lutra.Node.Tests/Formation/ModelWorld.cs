@@ -1,3 +1,4 @@
+using Lutra.Node.Model;
 using Lutra.Node.Peers.Frames;
 using Lutra.Raft;
 

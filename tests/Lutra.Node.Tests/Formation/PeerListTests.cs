@@ -1,3 +1,6 @@
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
+
 namespace Lutra.Node.Tests.Formation;
 
 public sealed class PeerListTests

@@ -1,6 +1,8 @@
 using Lutra.Node.Formation;
-using Lutra.Node.Identity;
-using Lutra.Node.Peers;
+using Lutra.Node.Formation.Identity;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Peers.Messages;
 using Lutra.Node.Tests.Peers;
 using Lutra.Raft;
 

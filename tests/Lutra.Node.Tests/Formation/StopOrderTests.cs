@@ -1,5 +1,5 @@
 using Lutra.Node.Formation;
-using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
 using Lutra.Node.Tests.Peers;
 using Lutra.Raft;
 

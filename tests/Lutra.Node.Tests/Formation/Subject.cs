@@ -1,5 +1,7 @@
 using Lutra.Node.Formation;
-using Lutra.Node.Peers;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
 namespace Lutra.Node.Tests.Formation;

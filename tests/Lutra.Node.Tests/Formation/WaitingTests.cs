@@ -1,4 +1,5 @@
 using Lutra.Node.Formation;
+using Lutra.Node.Peers.Messages;
 
 namespace Lutra.Node.Tests.Formation;
 

@@ -1,4 +1,4 @@
-using Lutra.Node.Api;
+using Lutra.Node.Api.Handlers;
 
 namespace Lutra.Node.Tests.Leases;
 

@@ -1,8 +1,9 @@
-using Lutra.Keyspace.Alarms;
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Api;
-using Lutra.Node.Inputs;
-using Lutra.Node.Leases;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Api.Host;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Inputs;
+using Lutra.Node.Replica.Leases;
 using Lutra.Node.Tests.Cluster;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Runs.Faults;
@@ -382,7 +383,7 @@ public sealed class LeaseTests
     private static SimulatedCluster AtCurrentLevel(ulong seed, int nodes)
     {
         var cluster = Started(seed, nodes);
-        Assert.True(cluster.Scheduler.RunUntil(() => cluster.Leader!.Loop!.Replica!.Keyspace.FeatureLevel == Keyspace.KeyspaceLimits.FeatureLevel, Long));
+        Assert.True(cluster.Scheduler.RunUntil(() => cluster.Leader!.Loop!.Replica!.Keyspace.FeatureLevel == KeyspaceLimits.FeatureLevel, Long));
         return cluster;
     }
 

@@ -1,4 +1,4 @@
-using Lutra.Node.Maintenance;
+using Lutra.Node.Replica.Maintenance;
 
 namespace Lutra.Node.Tests.Maintenance;
 

@@ -1,7 +1,7 @@
-using Lutra.Node.Context;
-using Lutra.Node.Maintenance;
-using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
 using Lutra.Node.Platform;
+using Lutra.Node.Replica.Context;
+using Lutra.Node.Replica.Maintenance;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 

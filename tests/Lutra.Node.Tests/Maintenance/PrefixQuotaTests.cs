@@ -1,7 +1,7 @@
-using Lutra.Keyspace;
-using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 using Lutra.Node.Admission;
+using Lutra.Node.Model.Reports;
 using Lutra.Simulation.Cluster;
 using static Lutra.Node.Tests.Cluster.Requests;
 

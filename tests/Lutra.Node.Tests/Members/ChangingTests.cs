@@ -1,4 +1,4 @@
-using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
 using static Lutra.Node.Tests.Cluster.Requests;
 
 namespace Lutra.Node.Tests.Members;

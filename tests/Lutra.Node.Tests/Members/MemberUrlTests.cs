@@ -1,7 +1,9 @@
 using Lutra.Node.Formation;
-using Lutra.Node.Members;
-using Lutra.Node.Peers;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 using Lutra.Node.Peers.Links;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Members;
 using Lutra.Raft;
 
 namespace Lutra.Node.Tests.Members;

@@ -1,5 +1,5 @@
-using Lutra.Node.Latency;
-using Lutra.Node.Placement;
+using Lutra.Node.Replica.Latency;
+using Lutra.Node.Replica.Placement;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Runs;
 using Lutra.Simulation.Runs.Faults;

@@ -1,5 +1,5 @@
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Api;
+using Lutra.Node.Api.Host;
 using Lutra.Node.Tests.Cluster;
 using Lutra.Raft;
 using Lutra.Simulation.Cluster;

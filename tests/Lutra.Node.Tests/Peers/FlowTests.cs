@@ -1,4 +1,5 @@
-using Lutra.Node.Peers;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
 namespace Lutra.Node.Tests.Peers;

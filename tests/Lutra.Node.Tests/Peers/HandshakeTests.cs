@@ -1,8 +1,8 @@
 using System.Text;
-using Lutra.Node.Formation;
-using Lutra.Node.Peers;
+using Lutra.Node.Model.Options;
 using Lutra.Node.Peers.Frames;
 using Lutra.Node.Peers.Links;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
 namespace Lutra.Node.Tests.Peers;

@@ -1,4 +1,6 @@
-using Lutra.Node.Peers;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Peers.Links;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 using Lutra.Simulation.Network;
 using Lutra.Simulation.Scheduling;

@@ -1,5 +1,6 @@
-using Lutra.Node.Peers;
 using Lutra.Node.Peers.Frames;
+using Lutra.Node.Peers.Links;
+using Lutra.Node.Peers.Messages;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Node.Tests.Peers;

@@ -1,4 +1,6 @@
-using Lutra.Node.Identity;
+using Lutra.Node.Backup.Restore;
+using Lutra.Node.Formation.Identity;
+using Lutra.Node.Model;
 using Lutra.Node.Restore;
 using Lutra.Node.Tests.Members;
 using Lutra.Simulation.Cluster;

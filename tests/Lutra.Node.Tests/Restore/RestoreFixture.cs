@@ -1,4 +1,5 @@
 using Lutra.Keyspace.Snapshots;
+using Lutra.Node.Model;
 using Lutra.Node.Restore;
 using Lutra.Raft;
 using Lutra.Simulation.Cluster;

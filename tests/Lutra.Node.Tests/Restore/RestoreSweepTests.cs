@@ -1,7 +1,11 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Store;
 using Lutra.Node.Backup;
-using Lutra.Node.Identity;
-using Lutra.Node.Repair;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Backup.Reading;
+using Lutra.Node.Backup.Restore;
+using Lutra.Node.Formation.Identity;
+using Lutra.Node.Model;
+using Lutra.Node.Replica.Repair;
 using Lutra.Node.Restore;
 using Lutra.Node.Tests.Backup;
 using Lutra.Simulation.Backup;

@@ -1,4 +1,5 @@
-using Lutra.Node.Identity;
+using Lutra.Node.Formation.Identity;
+using Lutra.Node.Model;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Disk;
 using Lutra.Simulation.Scheduling;

@@ -1,5 +1,5 @@
-using Lutra.Keyspace.Snapshots;
-using Lutra.Node.Context;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Replica.Context;
 using Lutra.Simulation.Cluster;
 using static Lutra.Node.Tests.Cluster.Requests;
 using static Lutra.Node.Tests.Restore.RestoreFixture;

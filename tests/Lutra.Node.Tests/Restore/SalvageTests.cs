@@ -1,6 +1,6 @@
 using System.Text;
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Restore;
+using Lutra.Node.Backup.Restore;
 using Lutra.Node.Tests.Cluster;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Disk;

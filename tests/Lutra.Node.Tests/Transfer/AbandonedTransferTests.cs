@@ -1,5 +1,5 @@
-using Lutra.Node.Peers;
-using Lutra.Node.Transfer;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Transfer;
 using Lutra.Simulation.Cluster;
 using static Lutra.Node.Tests.Cluster.Requests;
 

@@ -1,4 +1,6 @@
-using Lutra.Node.Api;
+using Lutra.Node.Api.Host;
+using Lutra.Node.Model.Reports;
+using Lutra.Node.Replica.Transfer;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Runs;
 using static Lutra.Node.Tests.Cluster.Requests;
@@ -74,7 +76,7 @@ public sealed class CatchUpTests : IDisposable
     public void A_stuck_transfer_is_reported_and_the_log_grows_only_to_its_bound()
     {
         writes.Dispose();
-        follower.Process!.Slow(stage => stage is Node.Transfer.TransferReceiver, Patience, Patience);
+        follower.Process!.Slow(stage => stage is TransferReceiver, Patience, Patience);
         cluster.Scheduler.RunFor(TimeSpan.FromSeconds(10));
         Assert.InRange(Peer.Transfer!.StalledFor.TotalSeconds, 9, 11);
 
@@ -96,7 +98,7 @@ public sealed class CatchUpTests : IDisposable
     public void A_transfer_that_starts_over_without_a_response_is_still_stuck()
     {
         writes.Dispose();
-        follower.Process!.Slow(stage => stage is Node.Transfer.TransferReceiver, 2 * Patience, 2 * Patience);
+        follower.Process!.Slow(stage => stage is TransferReceiver, 2 * Patience, 2 * Patience);
         Assert.True(cluster.Scheduler.RunUntil(() => Peer.Transfer is { ReceivedBytes: 0, StalledFor.TotalSeconds: > 150 }, Patience));
     }
 

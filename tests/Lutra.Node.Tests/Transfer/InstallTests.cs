@@ -1,10 +1,12 @@
 using System.Text;
-using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Apply;
-using Lutra.Node.Inputs;
-using Lutra.Node.Transfer;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Store;
+using Lutra.Node.Model.Reports;
+using Lutra.Node.Replica.Apply;
+using Lutra.Node.Replica.Inputs;
+using Lutra.Node.Replica.Transfer;
 using Lutra.Raft;
 using Lutra.Simulation.Disk;
 using Lutra.Simulation.Scheduling;

@@ -1,4 +1,5 @@
-using Lutra.Node.Api;
+using Lutra.Node.Api.Host;
+using Lutra.Node.Model.Reports;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Runs;
 using static Lutra.Node.Tests.Cluster.Requests;

@@ -1,10 +1,12 @@
-using Lutra.Node.Peers;
-using Lutra.Node.Transfer;
+using Lutra.Keyspace.Store;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Transfer;
 using Lutra.Raft;
 using Lutra.Simulation.Disk;
 using Lutra.Simulation.Scheduling;
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Format;
 
 namespace Lutra.Node.Tests.Transfer;
 
@@ -154,10 +156,10 @@ public sealed class ReceivingTests
     {
         var process = scheduler.StartProcess("leader");
         var disk = new SimulatedDisk(scheduler, "leader");
-        var rule = new Lutra.Keyspace.KeyspaceMergeRule();
+        var rule = new KeyspaceMergeRule();
         var store = TableStore.Open(
             disk.Mount(process), process, new TableOptions(MemtableBytes: 2000, TablesMax: 8), rule, new TableEvents(_ => { }, () => { }, failure => throw failure, _ => { }));
-        var keyspace = Lutra.Keyspace.KeyspaceStore.Open(store, rule);
+        var keyspace = KeyspaceStore.Open(store, rule);
         keyspace.Begin(new Configuration([new Member(new MemberId(1), new NodeId(1), "1", "n1:1", "n1:1", MemberRole.Voter)], []));
         for (var index = 1; index <= 60; index++)
         {

@@ -1,4 +1,4 @@
-using Lutra.Node.Transfer;
+using Lutra.Node.Replica.Transfer;
 
 namespace Lutra.Node.Tests.Transfer;
 

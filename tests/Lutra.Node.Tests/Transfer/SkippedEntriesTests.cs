@@ -1,8 +1,7 @@
-using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Leases;
-using Lutra.Node.Loop;
-using Lutra.Node.Peers;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Loop;
 using Lutra.Node.Tests.Cluster;
 using Lutra.Node.Tests.Members;
 using Lutra.Simulation.Cluster;
@@ -34,7 +33,7 @@ public sealed class SkippedEntriesTests
         Assert.True(cluster.Scheduler.RunUntil(() => Replica.Keyspace.FeatureLevel > 0, Long));
     }
 
-    private Replica Replica => follower.Loop!.Replica!;
+    private RunningReplica Replica => follower.Loop!.Replica!;
 
     [Fact]
     public void A_token_whose_user_was_deleted_meanwhile_is_void()

@@ -1,11 +1,9 @@
 using System.Security.Cryptography;
-using Lutra.Keyspace;
 using Lutra.Keyspace.Alarms;
-using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
-using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Model;
 using Lutra.Node.Admission;
-using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
 namespace Lutra.Node.Tests.Upgrades;

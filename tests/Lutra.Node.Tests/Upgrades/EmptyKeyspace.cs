@@ -1,4 +1,4 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Store;
 using Lutra.Raft;
 using Lutra.Simulation.Disk;
 using Lutra.Simulation.Scheduling;

@@ -1,7 +1,8 @@
-using Lutra.Keyspace;
-using Lutra.Keyspace.Alarms;
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Context;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Store;
+using Lutra.Node.Model;
+using Lutra.Node.Replica.Context;
 using Lutra.Raft;
 
 namespace Lutra.Node.Tests.Upgrades;

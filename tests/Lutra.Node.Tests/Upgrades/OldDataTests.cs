@@ -1,11 +1,13 @@
 using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json;
-using Lutra.Node.Backup;
-using Lutra.Node.Hosting;
-using Lutra.Node.Identity;
-using Lutra.Node.Repair;
-using Lutra.Node.Restore;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Backup.Reading;
+using Lutra.Node.Backup.Restore;
+using Lutra.Node.Backup.Tools;
+using Lutra.Node.Formation.Identity;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Replica.Repair;
 using Lutra.Storage.Files;
 
 namespace Lutra.Node.Tests.Upgrades;
@@ -69,7 +71,7 @@ public sealed class OldDataTests : IDisposable
         await ExtractAsync(release);
         await using var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = folder });
         await node.WaitUntilReadyAsync();
-        await node.Host.Writes.WaitForFeatureLevelAsync(Keyspace.KeyspaceLimits.FeatureLevel, CancellationToken.None);
+        await node.Host.Writes.WaitForFeatureLevelAsync(KeyspaceLimits.FeatureLevel, CancellationToken.None);
         var last = node.Revision;
         await node.PutAsync("new", "1");
 

@@ -1,7 +1,8 @@
 using System.Runtime.CompilerServices;
-using Lutra.Keyspace;
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Repair;
+using Lutra.Keyspace.Reads;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Replica.Repair;
 using Lutra.Node.Tests.Cluster;
 using Lutra.Node.Watches;
 using Lutra.Simulation.Cluster;

@@ -1,3 +1,5 @@
+using Lutra.Raft.Membership;
+
 namespace Lutra.Raft.Tests.Arithmetic;
 
 public sealed class ConfigurationChangeTests

@@ -1,5 +1,7 @@
 using FsCheck;
 using FsCheck.Fluent;
+using Lutra.Raft.Log;
+using Lutra.Raft.Replication;
 
 namespace Lutra.Raft.Tests.Arithmetic;
 

@@ -1,5 +1,6 @@
 using FsCheck;
 using FsCheck.Fluent;
+using Lutra.Raft.Replication;
 
 namespace Lutra.Raft.Tests.Arithmetic;
 

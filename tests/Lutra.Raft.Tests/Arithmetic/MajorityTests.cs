@@ -1,5 +1,6 @@
 using FsCheck;
 using FsCheck.Fluent;
+using Lutra.Raft.Quorum;
 
 namespace Lutra.Raft.Tests.Arithmetic;
 

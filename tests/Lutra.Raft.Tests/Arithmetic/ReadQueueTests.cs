@@ -1,3 +1,5 @@
+using Lutra.Raft.Reads;
+
 namespace Lutra.Raft.Tests.Arithmetic;
 
 public sealed class ReadQueueTests

@@ -1,5 +1,6 @@
 using FsCheck;
 using FsCheck.Fluent;
+using Lutra.Raft.Log;
 
 namespace Lutra.Raft.Tests.Arithmetic;
 

@@ -1,3 +1,5 @@
+using Lutra.Raft.Log;
+
 namespace Lutra.Raft.Tests.Arithmetic;
 
 public sealed class WriteTrackerTests

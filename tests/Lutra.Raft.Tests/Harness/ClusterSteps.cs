@@ -6,7 +6,7 @@ namespace Lutra.Raft.Tests.Harness;
 internal static class ClusterSteps
 {
     /// <summary>Entries 1, 2, ... with these terms. The payload names the position, so equal positions have equal bytes.</summary>
-    public static IReadOnlyList<Entry> Log(params IReadOnlyList<int> terms) =>
+    public static IReadOnlyList<Entry> LogOf(params IReadOnlyList<int> terms) =>
         [.. terms.Select((term, at) => EntryAt(at + 1, term))];
 
     public static Entry EntryAt(int index, int term, string? command = null) => new(

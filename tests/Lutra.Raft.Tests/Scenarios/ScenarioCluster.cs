@@ -32,7 +32,7 @@ internal static class ScenarioCluster
             var terms = List(words, $"log:n{number}");
             var vote = Find(words, $"vote:n{number}");
             cluster.Add(
-                number, configuration, Value(words, $"term:n{number}", terms.Count == 0 ? 0 : terms[^1]), ClusterSteps.Log(terms),
+                number, configuration, Value(words, $"term:n{number}", terms.Count == 0 ? 0 : terms[^1]), ClusterSteps.LogOf(terms),
                 vote is null ? null : TestCluster.NumberOf(vote));
         }
 

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Lutra.Node.Api;
+using Lutra.Node.Api.Audit;
 
 namespace Lutra.Server.Tests.Audit;
 

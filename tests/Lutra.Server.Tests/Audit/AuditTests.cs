@@ -2,7 +2,8 @@ using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Lutra.Node.Api;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Api.Calls;
 using Lutra.Server.Tests.Etcd;
 using Lutra.Server.Tests.Support;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -115,7 +116,7 @@ public sealed partial class AuditTests : IAsyncLifetime
     [Fact]
     public async Task A_caller_that_does_not_wait_for_its_change_is_logged_too()
     {
-        var path = new RequestPath(node.Lifecycle, node.Clients.Embedded, Keyspace.Auth.Caller.Inside, null, waitsForStart: false);
+        var path = new RequestPath(node.Lifecycle, node.Clients.Embedded, Caller.Inside, null, waitsForStart: false);
         await Assert.ThrowsAsync<TaskCanceledException>(async () => await path.AuditAsync(["act"], ValueTask.FromCanceled<int>(new(true))));
         await LoggedAsync();
         Assert.Contains("Audit: this process: act (outcome unknown)", log);

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Lutra.Node.Api;
+using Lutra.Node.Api.Host;
 
 namespace Lutra.Server.Tests.Audit;
 

@@ -1,4 +1,4 @@
-using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
 
 namespace Lutra.Server.Tests.Auth;
 

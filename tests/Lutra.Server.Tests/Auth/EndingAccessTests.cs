@@ -1,7 +1,9 @@
 using System.Net;
 using Lutra.Client;
-using Lutra.Keyspace.Auth;
-using Lutra.Node;
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Api;
+using Lutra.Node.Model;
 using Lutra.Server.Tests.Etcd;
 using Pb = Lutra.Protocol.Etcd;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Tests.Support;
 using Microsoft.AspNetCore.Http;

@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using System.Text;
 using Lutra.Server.Auth;
 using Lutra.Server.Calls.Auth;
-using Lutra.Server.Options;
 using Lutra.Server.Tests.Support;
 
 namespace Lutra.Server.Tests.Auth;

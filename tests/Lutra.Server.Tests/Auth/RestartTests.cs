@@ -1,6 +1,6 @@
 using System.Net;
 using Google.Protobuf;
-using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
 using Lutra.Server.Tests.Auth.Workloads;
 using Lutra.Server.Tests.Etcd;
 using Lutra.Server.Tests.Support;

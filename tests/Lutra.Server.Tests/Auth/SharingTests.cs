@@ -1,9 +1,8 @@
 using System.Net;
 using System.Text;
 using Lutra.Client;
-using Lutra.Keyspace;
-using Lutra.Keyspace.Auth;
-using Lutra.Node.Api;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Api.Handlers;
 using Lutra.Server.Tests.Etcd;
 using Pb = Lutra.Protocol.Etcd;
 

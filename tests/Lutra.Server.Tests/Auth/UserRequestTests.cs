@@ -1,5 +1,5 @@
 using System.Text;
-using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Auth;

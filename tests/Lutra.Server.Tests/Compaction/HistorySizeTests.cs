@@ -1,3 +1,6 @@
+using Lutra.Node.Model.Options;
+using Lutra.Node.Model.Reports;
+
 namespace Lutra.Server.Tests.Compaction;
 
 public sealed class HistorySizeTests

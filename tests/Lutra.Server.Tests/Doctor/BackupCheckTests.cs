@@ -1,6 +1,8 @@
 using System.Text;
-using Lutra.Node;
-using Lutra.Node.Api;
+using Lutra.Node.Api.Reports;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Model.Reports;
+using Lutra.Protocol.Operators;
 using Lutra.Server.Doctor;
 using Lutra.Server.Doctor.Checks;
 using Lutra.Server.Metrics;
@@ -46,7 +48,7 @@ public sealed class BackupCheckTests
         var withOldSnapshot = Members([null]);
         withOldSnapshot[0].Report!.LastSnapshot = Now.AddDays(-8);
         var advice = Assert.Single(ClusterCheck.Run(View(withOldSnapshot)));
-        Assert.Equal((Protocol.FindingLevel.Warning, false), (advice.Level, advice.AffectsHealth));
+        Assert.Equal((FindingLevel.Warning, false), (advice.Level, advice.AffectsHealth));
     }
 
     [Fact]

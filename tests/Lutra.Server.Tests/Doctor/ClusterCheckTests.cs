@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
-using Lutra.Node;
-using Lutra.Node.Api;
-using Lutra.Protocol;
+using Lutra.Node.Api.Reports;
+using Lutra.Node.Model.Options;
+using Lutra.Protocol.Operators;
 using Lutra.Server.Doctor;
 using Lutra.Server.Doctor.Checks;
 

@@ -1,4 +1,4 @@
-using Lutra.Protocol;
+using Lutra.Protocol.Operators;
 using Lutra.Server.Doctor;
 using Lutra.Server.Tests.Support;
 using Microsoft.Extensions.Logging;

@@ -1,7 +1,7 @@
 using System.Text;
-using Lutra.Node;
 using Lutra.Node.Admission;
-using Lutra.Node.Api;
+using Lutra.Node.Api.Reports;
+using Lutra.Node.Model.Options;
 using Lutra.Server.Doctor;
 using Microsoft.Extensions.Time.Testing;
 

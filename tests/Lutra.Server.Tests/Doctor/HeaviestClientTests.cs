@@ -1,6 +1,6 @@
 using System.Text;
-using Lutra.Node;
 using Lutra.Node.Admission;
+using Lutra.Node.Model.Options;
 using Lutra.Server.Logging;
 using Lutra.Server.Tests.Etcd;
 using Lutra.Server.Tests.Support;

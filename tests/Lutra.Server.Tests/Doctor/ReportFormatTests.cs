@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Lutra.Node.Api;
-using Lutra.Protocol;
+using Lutra.Node.Api.Reports;
+using Lutra.Protocol.Operators;
 
 namespace Lutra.Server.Tests.Doctor;
 

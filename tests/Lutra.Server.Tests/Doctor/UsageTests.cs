@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
-using Lutra.Node;
 using Lutra.Node.Admission;
-using Lutra.Node.Api;
+using Lutra.Node.Api.Reports;
+using Lutra.Node.Model.Options;
 using Lutra.Server.Doctor;
 using Lutra.Server.Tests.Auth;
 using Lutra.Server.Tests.Etcd;

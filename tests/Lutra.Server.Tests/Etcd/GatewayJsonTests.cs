@@ -1,7 +1,7 @@
 using System.Text;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
-using Lutra.Protocol;
+using Lutra.Protocol.Etcd;
 using Lutra.Server.Etcd.Gateway;
 using Lutra.Server.Etcd.Grpc;
 using Pb = Lutra.Protocol.Etcd;

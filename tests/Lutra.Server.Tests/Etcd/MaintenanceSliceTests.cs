@@ -1,5 +1,5 @@
-using Lutra.Keyspace.Auth;
-using Lutra.Node.Api;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Api.Results;
 
 namespace Lutra.Server.Tests.Etcd;
 

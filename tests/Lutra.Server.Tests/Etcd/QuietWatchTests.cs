@@ -1,8 +1,8 @@
 using Lutra.Client;
-using Lutra.Node;
-using Lutra.Node.Repair;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Replica.Repair;
 using Lutra.Node.Watches;
-using Lutra.Protocol;
+using Lutra.Protocol.Http;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Etcd;

@@ -1,6 +1,6 @@
-using Lutra.Node;
-using Lutra.Node.Api;
-using Lutra.Node.Repair;
+using Lutra.Node.Api.Handlers;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Replica.Repair;
 using Lutra.Node.Watches;
 using Lutra.Server.Etcd.Watches;
 

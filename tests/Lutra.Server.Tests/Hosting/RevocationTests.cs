@@ -1,4 +1,4 @@
-using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
 using Lutra.Server.Tests.Etcd;
 
 namespace Lutra.Server.Tests.Hosting;

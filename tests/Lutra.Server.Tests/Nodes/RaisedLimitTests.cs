@@ -1,7 +1,7 @@
 using System.Text;
 using Google.Protobuf;
 using Lutra.Client;
-using Lutra.Node.Hosting;
+using Lutra.Node.Backup.Tools;
 using Lutra.Server.Tests.Etcd;
 using Pb = Lutra.Protocol.Etcd;
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Lutra.Protocol.Http;
 using Lutra.Server.Tests.Support;
 
 namespace Lutra.Server.Tests.Port;
@@ -20,7 +21,7 @@ public sealed class DrainTests
             DetachesPeers = detachesPeers,
             Rest = new() { PeerDoor = static (stream, _, _) => Task.Run(() => EchoAsync(stream)) },
         });
-        using var upgrade = new HttpRequestMessage(HttpMethod.Get, "/raft/stream") { Headers = { { "Connection", "Upgrade" }, { "Upgrade", Protocol.LutraHeaders.PeerProtocol } } };
+        using var upgrade = new HttpRequestMessage(HttpMethod.Get, "/raft/stream") { Headers = { { "Connection", "Upgrade" }, { "Upgrade", LutraHeaders.PeerProtocol } } };
         using var upgraded = await server.Http.SendAsync(upgrade, HttpCompletionOption.ResponseHeadersRead);
         await using var peer = await upgraded.Content.ReadAsStreamAsync();
         var gate = new TaskCompletionSource();

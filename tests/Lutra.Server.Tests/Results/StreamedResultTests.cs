@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Google.Protobuf;
-using Lutra.Protocol;
+using Lutra.Protocol.Json;
 using Lutra.Server.Tests.Etcd;
 using Lutra.Server.Tests.Support;
 using Pb = Lutra.Protocol.Etcd;

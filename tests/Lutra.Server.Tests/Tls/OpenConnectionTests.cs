@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Lutra.Client;
+using Lutra.Node.Model.Options;
 using Lutra.Server.Tls;
 using Lutra.Server.Transport.Tls;
 using Lutra.Tls;
@@ -120,7 +121,7 @@ public sealed class OpenConnectionTests : IDisposable
     public void Peers_see_the_peer_certificate_if_it_covers_the_shared_address(string host, string expected)
     {
         var options = new ServerTlsOptions { Files = files, Peers = new() { Files = Save(ca.Issue("peer", host), "peer") } };
-        var tls = new ServerTls(options, Node.OptionNames.Embedded, TimeProvider.System, _ => { });
+        var tls = new ServerTls(options, OptionNames.Embedded, TimeProvider.System, _ => { });
         Assert.Equal(expected, tls.ForPeer(_ => { }).ServerCertificateContext!.TargetCertificate.Subject);
     }
 

@@ -1,7 +1,7 @@
-using Lutra.Keyspace;
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Leases;
-using Lutra.Node.Loop;
+using Lutra.Keyspace.Reads;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Loop;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Runs;
 using Lutra.Simulation.Runs.Invariants;
@@ -37,7 +37,7 @@ public sealed class DerivedStateTests
 
     private SimulatedNode Node => cluster.Nodes[0];
 
-    private Replica Replica => Node.Loop!.Replica!;
+    private RunningReplica Replica => Node.Loop!.Replica!;
 
     [Fact]
     public void I25_a_key_that_the_counts_do_not_know_is_seen()

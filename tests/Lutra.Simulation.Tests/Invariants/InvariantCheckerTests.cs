@@ -1,5 +1,6 @@
 using System.Text;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 using Lutra.Raft;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Runs;

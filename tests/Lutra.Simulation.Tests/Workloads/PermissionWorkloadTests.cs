@@ -1,5 +1,5 @@
-using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Workloads;
 using Lutra.Simulation.Workloads.Permissions;

@@ -1,4 +1,3 @@
-using Lutra.Keyspace.Alarms;
 using Lutra.Keyspace.Commands;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Runs;

@@ -1,5 +1,6 @@
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Blobs;
 
 namespace Lutra.Storage.Tests.Tables;
 

@@ -1,4 +1,4 @@
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
 namespace Lutra.Storage.Tests.Tables;
 

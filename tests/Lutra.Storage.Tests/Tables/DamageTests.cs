@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Lutra.Storage.Checksums;
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Format;
 
 namespace Lutra.Storage.Tests.Tables;
 

@@ -1,6 +1,7 @@
 using Lutra.Storage.Checksums;
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Format;
 
 namespace Lutra.Storage.Tests.Tables;
 

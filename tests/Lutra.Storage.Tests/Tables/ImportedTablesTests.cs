@@ -1,4 +1,5 @@
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Manifests;
 
 namespace Lutra.Storage.Tests.Tables;
 

@@ -1,6 +1,6 @@
 using Lutra.Simulation.Disk;
 using Lutra.Storage.Files;
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Format;
 
 namespace Lutra.Storage.Tests.Tables;
 

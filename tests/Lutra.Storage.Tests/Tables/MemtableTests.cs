@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
 using Lutra.Raft;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Memory;
+using Lutra.Storage.Tables.Reading;
 
 namespace Lutra.Storage.Tests.Tables;
 

@@ -1,4 +1,5 @@
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Maintenance;
 
 namespace Lutra.Storage.Tests.Tables;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using Lutra.Storage.Files;
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
 namespace Lutra.Storage.Tests.Tables;
 

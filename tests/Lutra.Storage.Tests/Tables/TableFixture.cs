@@ -3,6 +3,7 @@ using Lutra.Simulation.Disk;
 using Lutra.Simulation.Scheduling;
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
 namespace Lutra.Storage.Tests.Tables;
 

@@ -1,5 +1,7 @@
 using System.Text;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Manifests;
 
 namespace Lutra.Storage.Tests.Tables;
 

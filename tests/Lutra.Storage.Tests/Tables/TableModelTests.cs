@@ -1,4 +1,6 @@
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Reading;
 
 namespace Lutra.Storage.Tests.Tables;
 

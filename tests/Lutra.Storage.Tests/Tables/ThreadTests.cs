@@ -2,6 +2,7 @@ using System.Globalization;
 using Lutra.Storage.Files;
 using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
 
 namespace Lutra.Storage.Tests.Tables;
 

@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Lutra.Raft;
+using Lutra.Raft.Coverage;
 using Xunit.v3;
 
 namespace Lutra.Testing;

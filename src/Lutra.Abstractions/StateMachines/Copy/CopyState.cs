@@ -1,4 +1,4 @@
-namespace Lutra.StateMachines;
+namespace Lutra.Abstractions.StateMachines.Copy;
 
 /// <summary>What one process's copy of a state machine may do now. <see cref="CopyStatus.State"/> derives it.</summary>
 internal enum CopyState

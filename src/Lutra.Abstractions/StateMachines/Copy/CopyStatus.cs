@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Lutra.Abstractions.StateMachines.Json;
+using Lutra.Abstractions.StateMachines.Log;
 
-namespace Lutra.StateMachines;
+namespace Lutra.Abstractions.StateMachines.Copy;
 
 /// <summary>How far one process's copy of a state machine is, and what is wrong with it. Any thread may read and wait.</summary>
 internal sealed class CopyStatus(string prefix, StateMachineOptions options)

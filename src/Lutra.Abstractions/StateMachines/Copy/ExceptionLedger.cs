@@ -1,4 +1,6 @@
-namespace Lutra.StateMachines;
+using Lutra.Abstractions.StateMachines.Log;
+
+namespace Lutra.Abstractions.StateMachines.Copy;
 
 /// <summary>
 /// Notices that this process runs other code than its peers, by comparing exceptions. Every process applies every command to its own copy

@@ -1,6 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
+using Lutra.Abstractions.Diagnostics;
+using Lutra.Abstractions.StateMachines.Json;
+using Lutra.Abstractions.StateMachines.Log;
 
-namespace Lutra.StateMachines;
+namespace Lutra.Abstractions.StateMachines.Copy;
 
 /// <summary>Loads one process's copy of a state machine, applies the log as it grows, and loads the copy again after a gap.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore without a wait handle holds nothing.")]

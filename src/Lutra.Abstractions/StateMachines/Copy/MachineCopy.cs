@@ -1,4 +1,7 @@
-namespace Lutra.StateMachines;
+using Lutra.Abstractions.StateMachines.Json;
+using Lutra.Abstractions.StateMachines.Log;
+
+namespace Lutra.Abstractions.StateMachines.Copy;
 
 /// <summary>One process's copy of a state machine: a snapshot, and the records of the log that follow it. Not thread-safe.</summary>
 internal sealed class MachineCopy

@@ -1,4 +1,6 @@
-namespace Lutra.StateMachines;
+using Lutra.Abstractions.StateMachines.Log;
+
+namespace Lutra.Abstractions.StateMachines.Copy;
 
 /// <summary>
 /// The commands of this process that threw for their callers, until the log has a note of each. It outlives a reload of the copy, which

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
+using Lutra.Abstractions.StateMachines.Log;
 
-namespace Lutra.StateMachines;
+namespace Lutra.Abstractions.StateMachines.Copy;
 
 /// <summary>
 /// Decides whether this process may store the snapshot of a state machine. Every process applies the same log of commands to its own copy

@@ -1,4 +1,7 @@
-namespace Lutra.StateMachines;
+using Lutra.Abstractions.StateMachines.Json;
+using Lutra.Abstractions.StateMachines.Log;
+
+namespace Lutra.Abstractions.StateMachines.Copy;
 
 /// <summary>
 /// Every copy serializes its state where the log asks for a snapshot. The process that asked stores its image, and the others compare

@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Lutra.Abstractions.StateMachines.Log;
 
-namespace Lutra.StateMachines;
+namespace Lutra.Abstractions.StateMachines.Json;
 
 /// <summary>
 /// Compares JSON documents regardless of the order of properties and elements, because equal dictionaries and sets may enumerate in

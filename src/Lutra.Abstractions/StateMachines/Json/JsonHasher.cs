@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Lutra.StateMachines;
+namespace Lutra.Abstractions.StateMachines.Json;
 
 /// <summary>
 /// Hashes a JSON document that may arrive in parts. A container adds the hashes of its members, so their order does not matter. Text is

@@ -3,7 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Lutra.StateMachines;
+namespace Lutra.Abstractions.StateMachines.Json;
 
 /// <summary>
 /// The properties that this code knows in a type and its parts. It finds the others in a document of other code, whose data JSON would

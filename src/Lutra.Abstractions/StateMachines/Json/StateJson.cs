@@ -2,8 +2,9 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Lutra.Abstractions.StateMachines.Log;
 
-namespace Lutra.StateMachines;
+namespace Lutra.Abstractions.StateMachines.Json;
 
 /// <summary>A state machine's types, as the parts that replicate it need them.</summary>
 internal abstract class StateJson

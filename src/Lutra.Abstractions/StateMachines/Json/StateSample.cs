@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Lutra.StateMachines;
+namespace Lutra.Abstractions.StateMachines.Json;
 
 /// <summary>
 /// What a state's JSON does not show: which mutable objects it shares, and the comparers of its collections. Commands wait while it is

@@ -7,8 +7,9 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Lutra.StateMachines;
 
-namespace Lutra.StateMachines;
+namespace Lutra.Abstractions.StateMachines.Json;
 
 /// <summary>
 /// Finds data that JSON drops silently, such as a private field or a property without a setter. All running copies would agree on it, and

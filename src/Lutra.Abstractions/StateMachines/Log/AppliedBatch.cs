@@ -1,4 +1,6 @@
-namespace Lutra.StateMachines;
+using Lutra.Abstractions.StateMachines.Json;
+
+namespace Lutra.Abstractions.StateMachines.Log;
 
 /// <summary>A batch of the log, and the outcome that each of its records had in this copy.</summary>
 /// <param name="Writer">The process that appended it.</param>

@@ -1,4 +1,6 @@
-namespace Lutra.StateMachines;
+using Lutra.Abstractions.StateMachines.Json;
+
+namespace Lutra.Abstractions.StateMachines.Log;
 
 /// <summary>A record on its way into a state machine's log, and its caller.</summary>
 internal sealed class Submission(LogRecord record)

@@ -1,4 +1,4 @@
-namespace Lutra.StateMachines;
+namespace Lutra.Abstractions.StateMachines.Log;
 
 /// <summary>What a writer tells the other copies in a record without a command (docs/formats.md). Notes never change the state.</summary>
 internal readonly record struct LogNote(NoteKind Kind, long Value)

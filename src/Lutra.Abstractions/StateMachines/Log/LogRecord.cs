@@ -2,8 +2,9 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Lutra.Abstractions.StateMachines.Json;
 
-namespace Lutra.StateMachines;
+namespace Lutra.Abstractions.StateMachines.Log;
 
 /// <summary>One line of a state machine's log: a JSON object, as docs/formats.md describes it.</summary>
 /// <param name="Command">The command as JSON; empty in the other kinds of record.</param>

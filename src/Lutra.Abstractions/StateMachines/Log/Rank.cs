@@ -1,4 +1,4 @@
-namespace Lutra.StateMachines;
+namespace Lutra.Abstractions.StateMachines.Log;
 
 /// <summary>A process's place in the order of seniority. Normally that is its age: the revision of its first command.</summary>
 internal readonly record struct Rank(long Value)

@@ -1,7 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Lutra.Abstractions.StateMachines.Json;
 
-namespace Lutra.StateMachines;
+namespace Lutra.Abstractions.StateMachines.Log;
 
 /// <summary>The value of the key <c>log/head</c>, which describes a state machine's newest snapshot (docs/formats.md).</summary>
 /// <param name="Generation">The version that the key has. It differs if anything else has written the key.</param>

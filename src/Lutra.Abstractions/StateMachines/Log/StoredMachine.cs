@@ -1,8 +1,10 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Lutra.Abstractions.Coordination;
+using Lutra.Abstractions.Values;
 
-namespace Lutra.StateMachines;
+namespace Lutra.Abstractions.StateMachines.Log;
 
 /// <summary>
 /// The keys of one state machine, and the transactions on them (docs/formats.md, docs/design/decisions/state-machines.md).

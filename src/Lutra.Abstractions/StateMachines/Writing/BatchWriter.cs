@@ -1,6 +1,9 @@
 using System.Threading.Channels;
+using Lutra.Abstractions.Diagnostics;
+using Lutra.Abstractions.StateMachines.Copy;
+using Lutra.Abstractions.StateMachines.Log;
 
-namespace Lutra.StateMachines;
+namespace Lutra.Abstractions.StateMachines.Writing;
 
 /// <summary>
 /// Appends one process's submissions to a state machine's log, one batch at a time. It repeats a batch until the process's copy has

@@ -1,4 +1,8 @@
-namespace Lutra.StateMachines;
+using Lutra.Abstractions.Diagnostics;
+using Lutra.Abstractions.StateMachines.Copy;
+using Lutra.Abstractions.StateMachines.Log;
+
+namespace Lutra.Abstractions.StateMachines.Writing;
 
 /// <summary>
 /// Gets the commands that a stopping host has applied into a snapshot, so that its successor does not apply them with other code. It also

@@ -1,4 +1,7 @@
-namespace Lutra.StateMachines;
+using Lutra.Abstractions.StateMachines.Copy;
+using Lutra.Abstractions.StateMachines.Log;
+
+namespace Lutra.Abstractions.StateMachines.Writing;
 
 /// <summary>
 /// Appends the batches without commands. Every batch states its writer's rank and reports its exceptions, so a busy process needs few.

@@ -1,4 +1,7 @@
-namespace Lutra.StateMachines;
+using Lutra.Abstractions.StateMachines.Copy;
+using Lutra.Abstractions.StateMachines.Log;
+
+namespace Lutra.Abstractions.StateMachines.Writing;
 
 /// <summary>When a snapshot is due, and how long a copy waits for other processes.</summary>
 internal sealed class SnapshotPolicy(StateMachineOptions options)

@@ -1,6 +1,8 @@
 using System.Diagnostics;
+using Lutra.Abstractions.StateMachines.Copy;
+using Lutra.Abstractions.StateMachines.Log;
 
-namespace Lutra.StateMachines;
+namespace Lutra.Abstractions.StateMachines.Writing;
 
 /// <summary>
 /// Gets a snapshot stored when time, size or an invitation calls for one. The senior asks for it. Any other copy invites the earlier

@@ -5,7 +5,7 @@ using Lutra.Cli.Output;
 using Lutra.Client;
 using AlarmAction = Lutra.Protocol.Etcd.AlarmRequest.Types.AlarmAction;
 
-namespace Lutra.Cli.Alarms;
+namespace Lutra.Cli.Commands.Alarms;
 
 /// <summary>Base of the commands of <c>lutra alarm</c>, which exist only in etcd's API.</summary>
 internal abstract class AlarmCommand : ClientCommand

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using Lutra.Cli.Client;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Backup;
+namespace Lutra.Cli.Commands.Backup;
 
 /// <summary>Unlike the other commands of <c>lutra backup</c>, it talks to the cluster and not to the destination.</summary>
 internal sealed class BackupAcknowledgeCommand : ClientCommand

@@ -1,6 +1,6 @@
 using System.CommandLine;
 
-namespace Lutra.Cli.Backup;
+namespace Lutra.Cli.Commands.Backup;
 
 internal static class BackupCommand
 {

@@ -1,9 +1,9 @@
 using System.CommandLine;
+using Lutra.Cli.Commands.Transfer;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Cli.Transfer;
 
-namespace Lutra.Cli.Backup;
+namespace Lutra.Cli.Commands.Backup;
 
 internal sealed class BackupExportCommand : ArchiveCommand
 {

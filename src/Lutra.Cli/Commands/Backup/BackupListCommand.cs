@@ -3,8 +3,9 @@ using System.Text.Json.Nodes;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
 
-namespace Lutra.Cli.Backup;
+namespace Lutra.Cli.Commands.Backup;
 
 internal sealed class BackupListCommand() : ArchiveCommand("list", "Shows the intervals that can be restored. Lists the objects without verifying them", needsKey: false)
 {

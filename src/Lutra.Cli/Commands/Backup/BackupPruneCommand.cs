@@ -1,10 +1,10 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Lutra.Cli.Commands.Snapshots;
 using Lutra.Cli.Output;
-using Lutra.Cli.Snapshots;
-using Lutra.Node.Backup;
+using Lutra.Node.Backup.Tools;
 
-namespace Lutra.Cli.Backup;
+namespace Lutra.Cli.Commands.Backup;
 
 internal sealed class BackupPruneCommand : ArchiveCommand
 {

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Backup;
+namespace Lutra.Cli.Commands.Backup;
 
 internal sealed class BackupRenewCommand()
     : ArchiveCommand("renew", "Asks the cluster to write a new base copy, and to read back all objects and report their damage")

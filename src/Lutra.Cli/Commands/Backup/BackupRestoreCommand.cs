@@ -1,8 +1,8 @@
 using System.CommandLine;
+using Lutra.Cli.Commands.Snapshots;
 using Lutra.Cli.Output;
-using Lutra.Cli.Snapshots;
 
-namespace Lutra.Cli.Backup;
+namespace Lutra.Cli.Commands.Backup;
 
 internal sealed class BackupRestoreCommand : ArchiveCommand
 {

@@ -3,10 +3,10 @@ using System.Runtime.InteropServices;
 using Lutra.Cli.Memory;
 using Lutra.Cli.Output;
 using Lutra.Cli.Settings;
-using Lutra.Node;
-using Lutra.Node.Backup;
+using Lutra.Node.Backup.Tools;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Backup;
+namespace Lutra.Cli.Commands.Backup;
 
 /// <summary>A command's access to a backup, in bounded memory. A first signal lets the command delete its temporary files.</summary>
 internal sealed class BackupSession : IDisposable

@@ -1,8 +1,8 @@
 using System.CommandLine;
+using Lutra.Cli.Commands.Transfer;
 using Lutra.Cli.Output;
-using Lutra.Cli.Transfer;
 
-namespace Lutra.Cli.Backup;
+namespace Lutra.Cli.Commands.Backup;
 
 internal sealed class BackupSnapshotCommand : ArchiveCommand
 {

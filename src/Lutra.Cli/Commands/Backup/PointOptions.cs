@@ -1,9 +1,9 @@
 using System.CommandLine;
 using Lutra.Cli.Input;
-using Lutra.Node;
-using Lutra.Node.Backup;
+using Lutra.Node.Backup.Reading;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Backup;
+namespace Lutra.Cli.Commands.Backup;
 
 /// <summary>The options that select a point of a backup.</summary>
 internal sealed class PointOptions

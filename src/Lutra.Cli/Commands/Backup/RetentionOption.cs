@@ -1,6 +1,7 @@
 using System.CommandLine;
+using Lutra.Abstractions;
 
-namespace Lutra.Cli.Backup;
+namespace Lutra.Cli.Commands.Backup;
 
 /// <summary><c>--retention</c>, which takes the place of the retention that a timeline records.</summary>
 internal sealed class RetentionOption(string description)

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Lutra.Cli.Bench.Kubernetes;
-using Lutra.Cli.Bench.Workloads;
 using Lutra.Cli.Client;
+using Lutra.Cli.Commands.Bench.Kubernetes;
+using Lutra.Cli.Commands.Bench.Workloads;
 using Lutra.Cli.Output;
 using Lutra.Client;
 using Lutra.Client.Grpc;
@@ -10,9 +10,9 @@ using Lutra.Client.Login;
 using Lutra.Client.Retry;
 using Lutra.Protocol.Etcd;
 using Spectre.Console;
-using static Lutra.Cli.Bench.BenchNumbers;
+using static Lutra.Cli.Commands.Bench.BenchNumbers;
 
-namespace Lutra.Cli.Bench;
+namespace Lutra.Cli.Commands.Bench;
 
 /// <summary>A load generator that speaks etcd's v3 API, so it can measure Lutra and etcd alike.</summary>
 internal sealed class BenchCommand : ClientCommand

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 
-namespace Lutra.Cli.Bench;
+namespace Lutra.Cli.Commands.Bench;
 
 /// <summary>Numbers in the options and the output of the benchmarks.</summary>
 internal static class BenchNumbers

@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using Lutra.Cli.Bench.Workloads;
+using Lutra.Cli.Commands.Bench.Workloads;
 using Lutra.Client.Grpc;
 
-namespace Lutra.Cli.Bench;
+namespace Lutra.Cli.Commands.Bench;
 
 internal sealed class BenchRun(BenchPlan plan, IReadOnlyList<GrpcChannel> channels)
 {

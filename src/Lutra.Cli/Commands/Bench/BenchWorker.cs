@@ -1,6 +1,6 @@
 using Lutra.Client.Grpc;
 
-namespace Lutra.Cli.Bench;
+namespace Lutra.Cli.Commands.Bench;
 
 /// <summary>Sends one request after the other.</summary>
 /// <param name="channel">May be shared with other workers.</param>

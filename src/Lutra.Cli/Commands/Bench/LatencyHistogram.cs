@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace Lutra.Cli.Bench;
+namespace Lutra.Cli.Commands.Bench;
 
 /// <summary>Latencies in HDR-style buckets: each is at most 1/64 of its value wide, so percentiles are accurate within 1.6%.</summary>
 internal sealed class LatencyHistogram

@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Lutra.Cli.Output;
 using Lutra.Tls;
 
-namespace Lutra.Cli.Certificates;
+namespace Lutra.Cli.Commands.Certificates;
 
 /// <summary>
 /// The CAs of a directory. There is one for clients and one for peers, so that no client can connect as a member. Each is created when it

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Lutra.Cli.Input;
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Certificates;
+namespace Lutra.Cli.Commands.Certificates;
 
 internal static class CertCommand
 {

@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Lutra.Tls;
 
-namespace Lutra.Cli.Certificates;
+namespace Lutra.Cli.Commands.Certificates;
 
 /// <summary>Reads the certificates in a file. A file that is missing or invalid has none.</summary>
 internal static class CertificateFile

@@ -1,7 +1,8 @@
+using Lutra.Abstractions;
 using Lutra.Cli.Output;
 using Lutra.Hosting;
 
-namespace Lutra.Cli.Certificates;
+namespace Lutra.Cli.Commands.Certificates;
 
 internal sealed record CertifiedNode(string Id, string[] Hosts);
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Lutra.Cli.Certificates;
+namespace Lutra.Cli.Commands.Certificates;
 
 /// <summary>The host names and IP addresses that a certificate covers.</summary>
 internal static class HostNames

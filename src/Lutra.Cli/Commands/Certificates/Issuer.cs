@@ -2,7 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using Lutra.Cli.Output;
 using Lutra.Tls;
 
-namespace Lutra.Cli.Certificates;
+namespace Lutra.Cli.Commands.Certificates;
 
 /// <summary>
 /// Writes the certificates of nodes and clients. It overwrites only those that Lutra has made, and a renewed one keeps its period.

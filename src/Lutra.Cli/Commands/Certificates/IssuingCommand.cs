@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Certificates;
+namespace Lutra.Cli.Commands.Certificates;
 
 /// <summary>Base of the commands that keep CAs in a directory and issue certificates with them.</summary>
 internal abstract class IssuingCommand : Command

@@ -1,6 +1,6 @@
 using System.CommandLine;
 
-namespace Lutra.Cli.Data;
+namespace Lutra.Cli.Commands.Data;
 
 internal static class DataCommand
 {

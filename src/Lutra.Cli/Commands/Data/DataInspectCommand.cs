@@ -1,15 +1,15 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Lutra.Cli.Commands.Recover;
+using Lutra.Cli.Commands.Snapshots;
 using Lutra.Cli.Output;
-using Lutra.Cli.Recover;
-using Lutra.Cli.Snapshots;
-using Lutra.Node.Hosting;
-using Lutra.Node.Restore;
+using Lutra.Node.Backup.Restore;
+using Lutra.Node.Backup.Tools;
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Cli.Data;
+namespace Lutra.Cli.Commands.Data;
 
 /// <summary>Shows what the folders of nodes contain, reads all of it and names what is damaged.</summary>
 internal sealed class DataInspectCommand : OfflineCommand

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Lutra.Raft;
 
-namespace Lutra.Cli.Demo;
+namespace Lutra.Cli.Commands.Demo;
 
 internal readonly record struct InFlightMessage(Message Message, long SentAt, long ArrivesAt);
 

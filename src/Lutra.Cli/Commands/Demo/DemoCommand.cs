@@ -1,10 +1,10 @@
 using System.CommandLine;
-using Lutra.Cli.Demo.Live;
-using Lutra.Cli.Demo.View;
+using Lutra.Cli.Commands.Demo.Live;
+using Lutra.Cli.Commands.Demo.View;
 using Lutra.Cli.Output;
 using Lutra.Cli.Screen;
 
-namespace Lutra.Cli.Demo;
+namespace Lutra.Cli.Commands.Demo;
 
 internal static class DemoCommand
 {

@@ -2,7 +2,7 @@ using System.Text;
 using Lutra.Cli.Client;
 using Lutra.Raft;
 
-namespace Lutra.Cli.Demo;
+namespace Lutra.Cli.Commands.Demo;
 
 /// <summary>A node of the demo: the real consensus core, a simulated disk that survives a kill, and a small key-value store.</summary>
 internal sealed class DemoNode

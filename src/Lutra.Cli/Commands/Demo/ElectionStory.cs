@@ -1,7 +1,7 @@
 using System.Text;
 using Lutra.Raft;
 
-namespace Lutra.Cli.Demo;
+namespace Lutra.Cli.Commands.Demo;
 
 /// <summary>
 /// Prints an election step by step: votes, writes, a leader that is cut off and steps down. Uses the real consensus core and its timers.

@@ -1,9 +1,11 @@
-using Lutra.Cli.Certificates;
+using Lutra.Abstractions;
+using Lutra.Abstractions.Values;
+using Lutra.Cli.Commands.Certificates;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Deployment;
+namespace Lutra.Cli.Commands.Deployment;
 
 /// <summary>
 /// The operator's directory: the CAs, the root password, and a subdirectory for each machine with only what that machine may have. Those

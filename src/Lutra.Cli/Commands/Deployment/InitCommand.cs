@@ -1,10 +1,11 @@
 using System.CommandLine;
-using Lutra.Cli.Backup;
-using Lutra.Cli.Certificates;
+using Lutra.Cli.Commands.Backup;
+using Lutra.Cli.Commands.Certificates;
 using Lutra.Cli.Input;
-using Lutra.Node;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Deployment;
+namespace Lutra.Cli.Commands.Deployment;
 
 /// <summary>Writes the files of a cluster's machines, and says what to do with them. Connects to nothing.</summary>
 internal sealed class InitCommand : IssuingCommand

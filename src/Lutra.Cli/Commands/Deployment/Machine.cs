@@ -1,9 +1,10 @@
 using System.Net;
-using Lutra.Cli.Serve;
+using Lutra.Abstractions;
+using Lutra.Cli.Commands.Serve;
 using Lutra.Cli.Settings;
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Deployment;
+namespace Lutra.Cli.Commands.Deployment;
 
 /// <summary>A machine of the cluster. Its settings always have an id and an address.</summary>
 /// <param name="Host">The name of its directory.</param>

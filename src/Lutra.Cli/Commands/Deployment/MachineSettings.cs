@@ -1,8 +1,8 @@
-using Lutra.Cli.Serve;
+using Lutra.Cli.Commands.Serve;
 using Lutra.Cli.Settings;
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Deployment;
+namespace Lutra.Cli.Commands.Deployment;
 
 /// <summary>The text of a machine's <c>lutra.conf</c>. A change keeps all other lines, which the operator may have edited.</summary>
 internal sealed record MachineSettings(string Text)

@@ -1,7 +1,9 @@
-using Lutra.Cli.Certificates;
-using Lutra.Node;
+using Lutra.Abstractions;
+using Lutra.Abstractions.Values;
+using Lutra.Cli.Commands.Certificates;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Deployment;
+namespace Lutra.Cli.Commands.Deployment;
 
 /// <summary>The output of <c>lutra init</c>: what it has written, and what the operator does next.</summary>
 internal static class NextSteps

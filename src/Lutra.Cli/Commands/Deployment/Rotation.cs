@@ -1,8 +1,8 @@
-using Lutra.Cli.Certificates;
+using Lutra.Cli.Commands.Certificates;
 using Lutra.Cli.Output;
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Deployment;
+namespace Lutra.Cli.Commands.Deployment;
 
 /// <summary>The rounds of a <see cref="Rotation"/>. The operator copies the credentials to the machines after each.</summary>
 internal enum RotationRound

@@ -1,7 +1,8 @@
-using Lutra.Cli.Certificates;
-using Lutra.Node;
+using Lutra.Abstractions.Values;
+using Lutra.Cli.Commands.Certificates;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Deployment;
+namespace Lutra.Cli.Commands.Deployment;
 
 /// <summary>The output of <c>lutra init --rotate</c>: what the operator does before the next round.</summary>
 internal static class RotationSteps

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
-using Lutra.Cli.Dev.Network;
+using Lutra.Cli.Commands.Dev.Network;
 using Lutra.Client;
 using Lutra.Storage.Files;
 
-namespace Lutra.Cli.Dev;
+namespace Lutra.Cli.Commands.Dev;
 
 /// <summary>The nodes of <c>lutra dev</c>, the proxies between them, and clients for them.</summary>
 internal sealed class DevCluster : IAsyncDisposable

@@ -1,10 +1,10 @@
 using System.CommandLine;
+using Lutra.Cli.Commands.Shell;
 using Lutra.Cli.Output;
 using Lutra.Cli.Settings;
-using Lutra.Cli.Shell;
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Dev;
+namespace Lutra.Cli.Commands.Dev;
 
 /// <summary><c>lutra dev</c>: a cluster on this machine with a shell.</summary>
 internal static class DevCommand

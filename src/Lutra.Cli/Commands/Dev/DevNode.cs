@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Lutra.Cli.Dev;
+namespace Lutra.Cli.Commands.Dev;
 
 /// <summary>A node of <c>lutra dev</c>: a child process that logs to a file.</summary>
 /// <param name="peers">The value of its <c>--peers</c>.</param>

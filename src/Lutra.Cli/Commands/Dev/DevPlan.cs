@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.NetworkInformation;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Dev;
+namespace Lutra.Cli.Commands.Dev;
 
 /// <summary>
 /// The numbers and ports of the nodes in a development cluster: 2379 and 2380, 2381 and 2382 and so on, or the next free ones. Members know

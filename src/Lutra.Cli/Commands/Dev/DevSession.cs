@@ -1,10 +1,10 @@
 using System.Runtime.InteropServices;
+using Lutra.Cli.Commands.Shell;
+using Lutra.Cli.Commands.Shell.Editing;
 using Lutra.Cli.Output;
-using Lutra.Cli.Shell;
-using Lutra.Cli.Shell.Editing;
 using Lutra.Client;
 
-namespace Lutra.Cli.Dev;
+namespace Lutra.Cli.Commands.Dev;
 
 /// <summary>A session of <c>lutra dev</c>: the status of the nodes, and the shell below it.</summary>
 internal sealed class DevSession(DevCluster cluster, ProgramCommands commands)

@@ -1,6 +1,6 @@
-using Lutra.Cli.Shell;
+using Lutra.Cli.Commands.Shell;
 
-namespace Lutra.Cli.Dev;
+namespace Lutra.Cli.Commands.Dev;
 
 /// <summary>Prints a line when a node's role, term or health changes. Used when the output is not a terminal.</summary>
 internal sealed class DevStatusLines(IShellOutput output) : IDevStatusView

@@ -1,8 +1,9 @@
 using System.Text;
+using Lutra.Abstractions.Values;
+using Lutra.Cli.Commands.Shell.Editing;
 using Lutra.Cli.Output;
-using Lutra.Cli.Shell.Editing;
 
-namespace Lutra.Cli.Dev;
+namespace Lutra.Cli.Commands.Dev;
 
 /// <summary>
 /// Shows the nodes' status in fixed lines at the top of the terminal, above the shell. Uses the terminal's scroll region.

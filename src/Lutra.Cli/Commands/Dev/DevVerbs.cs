@@ -1,9 +1,9 @@
 using System.Globalization;
+using Lutra.Cli.Commands.Shell;
+using Lutra.Cli.Commands.Shell.Verbs;
 using Lutra.Cli.Output;
-using Lutra.Cli.Shell;
-using Lutra.Cli.Shell.Verbs;
 
-namespace Lutra.Cli.Dev;
+namespace Lutra.Cli.Commands.Dev;
 
 /// <summary>The additional shell commands of <c>lutra dev</c>, for the nodes' processes and their network.</summary>
 internal sealed class DevVerbs(DevCluster cluster)

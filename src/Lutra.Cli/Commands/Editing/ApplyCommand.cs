@@ -1,12 +1,13 @@
 using System.CommandLine;
+using Lutra.Abstractions.Documents;
+using Lutra.Abstractions.History;
 using Lutra.Cli.Client;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Documents;
 using Lutra.Server.Diffs;
 
-namespace Lutra.Cli.Editing;
+namespace Lutra.Cli.Commands.Editing;
 
 internal sealed class ApplyCommand : ClientCommand
 {

@@ -1,12 +1,13 @@
 using System.CommandLine;
 using System.Text;
+using Lutra.Abstractions.Values;
 using Lutra.Cli.Client;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Server.Copies;
 
-namespace Lutra.Cli.Editing;
+namespace Lutra.Cli.Commands.Editing;
 
 /// <summary><c>lutra cp</c> and <c>lutra mv</c>.</summary>
 internal sealed class CopyCommand : ClientCommand

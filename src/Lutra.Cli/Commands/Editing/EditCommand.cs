@@ -3,13 +3,14 @@ using System.ComponentModel;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Unicode;
+using Lutra.Abstractions.Transactions;
 using Lutra.Cli.Client;
+using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Cli.Settings;
 using Lutra.Server.Diffs;
 
-namespace Lutra.Cli.Editing;
+namespace Lutra.Cli.Commands.Editing;
 
 internal sealed class EditCommand : ClientCommand
 {

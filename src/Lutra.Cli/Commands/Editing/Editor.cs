@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Lutra.Cli.Supervision;
 
-namespace Lutra.Cli.Editing;
+namespace Lutra.Cli.Commands.Editing;
 
 /// <summary>The user's text editor.</summary>
 /// <param name="Command">A line for the shell, such as <c>code --wait</c>.</param>

@@ -1,9 +1,10 @@
-using Lutra.Cli.Serve;
+using Lutra.Cli.Commands.Serve;
 using Lutra.Cli.Settings;
 using Lutra.Hosting;
-using Lutra.Node;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Etcd;
+namespace Lutra.Cli.Commands.Etcd;
 
 /// <summary>Converts etcd's URLs to the addresses of <c>lutra serve</c>. The scheme of each URL decides whether it uses TLS.</summary>
 internal sealed class EtcdAddresses

@@ -1,6 +1,6 @@
 using Lutra.Cli.Settings;
 
-namespace Lutra.Cli.Etcd;
+namespace Lutra.Cli.Commands.Etcd;
 
 /// <summary>
 /// Reads etcd's command line with Go's rules: <c>-name value</c> or <c>--name=value</c>, and switches only with '='. Then reads the

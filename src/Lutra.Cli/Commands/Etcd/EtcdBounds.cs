@@ -1,6 +1,6 @@
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Etcd;
+namespace Lutra.Cli.Commands.Etcd;
 
 /// <summary>
 /// Replaces numbers and durations that etcd starts with, but that are outside the bounds of <c>lutra serve</c>, by the default or the

@@ -1,13 +1,15 @@
 using System.CommandLine;
+using Lutra.Cli.Commands.Serve;
+using Lutra.Cli.Commands.Snapshots;
 using Lutra.Cli.Output;
-using Lutra.Cli.Serve;
 using Lutra.Cli.Settings;
-using Lutra.Cli.Snapshots;
 using Lutra.Hosting;
-using Lutra.Node;
-using Lutra.Node.Hosting;
+using Lutra.Node.Backup.Tools;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
+using Lutra.Server.Calls;
 
-namespace Lutra.Cli.Etcd;
+namespace Lutra.Cli.Commands.Etcd;
 
 /// <summary>
 /// <c>lutra etcd</c>, or lutra under the name <c>etcd</c>: runs a node with etcd's options, so that unit files, operators and test tools
@@ -27,7 +29,7 @@ internal static class EtcdCommand
     {
         if (arguments.Any(argument => argument is "--version" or "-version" or "--version=true"))
         {
-            Console.Out.WriteLine($"etcd Version: {Server.Etcd.EtcdVersions.Server}");
+            Console.Out.WriteLine($"etcd Version: {EtcdVersions.Server}");
             Console.Out.WriteLine($"Lutra Version: {LutraVersion.Text}");
             return (int)ExitCode.Ok;
         }

@@ -1,9 +1,11 @@
 using System.Text;
+using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Settings;
+using Lutra.Node.Model.Options;
 using YamlDotNet.Core;
 
-namespace Lutra.Cli.Etcd;
+namespace Lutra.Cli.Commands.Etcd;
 
 /// <summary>Reads etcd's <c>--config-file</c>, which is YAML or JSON.</summary>
 internal sealed class EtcdConfigFile

@@ -1,6 +1,6 @@
 using Lutra.Cli.Settings;
 
-namespace Lutra.Cli.Etcd;
+namespace Lutra.Cli.Commands.Etcd;
 
 /// <summary>Parses <c>--feature-gates=A=true,B=false</c>.</summary>
 internal static class EtcdFeatureGates

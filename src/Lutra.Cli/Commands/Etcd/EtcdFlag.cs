@@ -1,9 +1,9 @@
 using System.Globalization;
 using Lutra.Cli.Settings;
-using Lutra.Node;
-using Lutra.Server.Etcd;
+using Lutra.Node.Model.Options;
+using Lutra.Server.Options;
 
-namespace Lutra.Cli.Etcd;
+namespace Lutra.Cli.Commands.Etcd;
 
 /// <summary>The type of an option's value.</summary>
 internal enum EtcdValue

@@ -1,9 +1,9 @@
 using Lutra.Cli.Settings;
-using Lutra.Node;
-using static Lutra.Cli.Etcd.EtcdFlag;
-using static Lutra.Cli.Etcd.EtcdValue;
+using Lutra.Node.Model.Options;
+using static Lutra.Cli.Commands.Etcd.EtcdFlag;
+using static Lutra.Cli.Commands.Etcd.EtcdValue;
 
-namespace Lutra.Cli.Etcd;
+namespace Lutra.Cli.Commands.Etcd;
 
 /// <summary>
 /// Every option of etcd 3.6 and 3.7, and older ones that are still in use. Options whose effect users notice are applied, options that only

@@ -1,7 +1,7 @@
 using Lutra.Cli.Settings;
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Etcd;
+namespace Lutra.Cli.Commands.Etcd;
 
 /// <summary>Collects the options of <c>lutra serve</c> that etcd's options stand for.</summary>
 internal sealed class EtcdSettings(List<string> errors)

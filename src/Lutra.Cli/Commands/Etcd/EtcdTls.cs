@@ -1,8 +1,8 @@
-using Lutra.Cli.Serve;
+using Lutra.Cli.Commands.Serve;
 using Lutra.Cli.Settings;
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Etcd;
+namespace Lutra.Cli.Commands.Etcd;
 
 /// <summary>
 /// Gives the TLS options the meaning that they have in etcd. There the URLs decide whether TLS is used, a CA alone makes certificates

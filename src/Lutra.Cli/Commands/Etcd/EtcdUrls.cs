@@ -1,10 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
+using Lutra.Abstractions;
 using Lutra.Cli.Settings;
 using Lutra.Client;
-using Lutra.Node;
+using Lutra.Node.Model;
 
-namespace Lutra.Cli.Etcd;
+namespace Lutra.Cli.Commands.Etcd;
 
 /// <summary>Reads the options of etcd that list URLs.</summary>
 internal sealed class EtcdUrls(EtcdSettings settings)

@@ -2,7 +2,7 @@ using Lutra.Cli.Input;
 using Lutra.Client;
 using Lutra.Tls;
 
-namespace Lutra.Cli.Etcd;
+namespace Lutra.Cli.Commands.Etcd;
 
 /// <summary>
 /// A command line of etcdctl. Options may stand anywhere, and default to <c>ETCDCTL_…</c> variables. Reading an invalid one throws

@@ -5,7 +5,7 @@ using Lutra.Cli.Output;
 using Lutra.Client;
 using AlarmAction = Lutra.Protocol.Etcd.AlarmRequest.Types.AlarmAction;
 
-namespace Lutra.Cli.Etcd;
+namespace Lutra.Cli.Commands.Etcd;
 
 /// <summary>
 /// Lutra under the name <c>etcdctl</c>. It has only <c>endpoint health</c>, with etcdctl's verdicts and lines, so that the health checks

@@ -1,8 +1,10 @@
 using System.Net;
+using Lutra.Abstractions;
 using Lutra.Client;
-using Lutra.Node;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Etcd;
+namespace Lutra.Cli.Commands.Etcd;
 
 /// <summary>What etcd's options that begin with <c>--initial-</c> say about a node and its peers.</summary>
 /// <param name="Own">The node's peer URLs until the cluster has recorded some.</param>

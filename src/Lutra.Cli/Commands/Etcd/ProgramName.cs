@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Lutra.Cli.Etcd;
+namespace Lutra.Cli.Commands.Etcd;
 
 /// <summary>Lets the program stand in for <c>etcd</c> and <c>etcdctl</c>, behind a symbolic link or as an image's entry point.</summary>
 internal static class ProgramName

@@ -1,8 +1,9 @@
 using Lutra.Cli.Settings;
-using Lutra.Node;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 using Lutra.Storage.Files;
 
-namespace Lutra.Cli.Etcd;
+namespace Lutra.Cli.Commands.Etcd;
 
 /// <summary>The start of a node that was restored and has no cluster yet. Its options are usually those of the member that it was.</summary>
 internal static class RestoredStart

@@ -3,10 +3,10 @@ using System.Text.Json.Nodes;
 using Lutra.Cli.Client;
 using Lutra.Cli.Output;
 using Lutra.Client;
-using Lutra.Node;
-using Lutra.Protocol;
+using Lutra.Node.Model.Reports;
+using Lutra.Protocol.Operators;
 
-namespace Lutra.Cli.Follow;
+namespace Lutra.Cli.Commands.Follow;
 
 /// <summary>Requests steps of the leader, and waits for their results. The leader completes them even if this process ends.</summary>
 internal sealed class FollowClient(OperatorClient reports, IReadOnlyList<string> endpoints, CancellationToken cancellationToken)

@@ -2,11 +2,11 @@ using System.CommandLine;
 using System.Diagnostics;
 using Lutra.Cli.Client;
 using Lutra.Cli.Output;
-using Lutra.Node;
-using Lutra.Protocol;
+using Lutra.Node.Model.Reports;
+using Lutra.Protocol.Operators;
 using Lutra.Server.Doctor;
 
-namespace Lutra.Cli.Follow;
+namespace Lutra.Cli.Commands.Follow;
 
 /// <summary>Base of the commands of <c>lutra follow</c>. As JSON, each prints the state that it has left.</summary>
 internal abstract class FollowClientCommand : ClientCommand

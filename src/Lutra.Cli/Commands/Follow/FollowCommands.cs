@@ -1,6 +1,6 @@
 using System.CommandLine;
 
-namespace Lutra.Cli.Follow;
+namespace Lutra.Cli.Commands.Follow;
 
 internal static class FollowCommands
 {

@@ -1,11 +1,11 @@
 using System.CommandLine;
 using Lutra.Cli.Output;
-using Lutra.Node;
-using Lutra.Protocol;
+using Lutra.Node.Model.Reports;
+using Lutra.Protocol.Operators;
 using Lutra.Server.Doctor;
-using Lutra.Server.Logging;
+using Lutra.Server.Text;
 
-namespace Lutra.Cli.Follow;
+namespace Lutra.Cli.Commands.Follow;
 
 /// <summary>
 /// Shows the plan of a takeover, starts it and reports its end. Run again, it joins the takeover in whatever phase that is.

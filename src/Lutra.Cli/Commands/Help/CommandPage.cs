@@ -3,7 +3,7 @@ using System.CommandLine.Help;
 using System.Globalization;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Help;
+namespace Lutra.Cli.Commands.Help;
 
 /// <summary>The help page of a command.</summary>
 internal static class CommandPage

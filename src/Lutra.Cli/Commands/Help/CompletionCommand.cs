@@ -3,7 +3,7 @@ using System.CommandLine.Completions;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Help;
+namespace Lutra.Cli.Commands.Help;
 
 /// <summary>
 /// <c>lutra completion</c> prints a completion script. The script calls the hidden command <c>lutra complete</c> as the user types.

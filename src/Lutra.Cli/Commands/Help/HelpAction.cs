@@ -3,7 +3,7 @@ using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Help;
+namespace Lutra.Cli.Commands.Help;
 
 /// <summary>Replaces the parser's help by our own pages.</summary>
 internal sealed class HelpAction : SynchronousCommandLineAction

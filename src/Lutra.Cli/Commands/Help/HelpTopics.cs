@@ -1,4 +1,4 @@
-namespace Lutra.Cli.Help;
+namespace Lutra.Cli.Commands.Help;
 
 /// <param name="Examples">Command lines, some with a comment.</param>
 /// <param name="ExitCodes">The codes that matter to scripts. Empty: only 0 and 2.</param>

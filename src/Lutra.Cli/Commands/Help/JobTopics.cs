@@ -1,4 +1,4 @@
-namespace Lutra.Cli.Help;
+namespace Lutra.Cli.Commands.Help;
 
 /// <summary>The help of the commands that run a program.</summary>
 internal static class JobTopics

@@ -3,7 +3,7 @@ using System.CommandLine.Parsing;
 using System.Text.RegularExpressions;
 using Lutra.Cli.Client;
 
-namespace Lutra.Cli.Help;
+namespace Lutra.Cli.Commands.Help;
 
 /// <summary>Completes the last word of a line that is still quoted as it was typed. Keys come from the servers that it names.</summary>
 /// <param name="parse">Parses arguments as the program does.</param>

@@ -1,8 +1,8 @@
 using System.CommandLine;
-using Lutra.Node;
-using static Lutra.Node.OptionTable;
+using Lutra.Node.Model.Options;
+using static Lutra.Node.Model.Options.OptionTable;
 
-namespace Lutra.Cli.Help;
+namespace Lutra.Cli.Commands.Help;
 
 /// <summary>The headings under which a help page lists options. Only <c>lutra serve</c> has so many that it needs several.</summary>
 internal static class OptionGroups

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Help;
+namespace Lutra.Cli.Commands.Help;
 
 /// <summary>The page of <c>lutra --help</c>: all commands by topic.</summary>
 internal static class RootPage

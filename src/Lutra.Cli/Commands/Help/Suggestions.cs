@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Lutra.Cli.Input;
 
-namespace Lutra.Cli.Help;
+namespace Lutra.Cli.Commands.Help;
 
 /// <summary>What is said about a refused command line.</summary>
 /// <param name="IsSure">It says what to type, so the command's examples would only distract.</param>

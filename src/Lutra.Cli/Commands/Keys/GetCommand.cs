@@ -1,11 +1,12 @@
 using System.CommandLine;
+using Lutra.Abstractions.Documents;
+using Lutra.Cli.Client;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Documents;
-using Lutra.Secrets;
+using Lutra.Extensions.Hosting.Secrets;
 
-namespace Lutra.Cli.Client;
+namespace Lutra.Cli.Commands.Keys;
 
 internal sealed class GetCommand : ClientCommand
 {

@@ -1,9 +1,10 @@
 using System.Text.Json.Nodes;
+using Lutra.Abstractions;
 using Lutra.Cli.Output;
-using Lutra.Secrets;
+using Lutra.Extensions.Hosting.Secrets;
 using Spectre.Console;
 
-namespace Lutra.Cli.Client;
+namespace Lutra.Cli.Commands.Keys;
 
 /// <summary>Prints the keys of a range, for <c>keys</c> and <c>get --prefix</c>.</summary>
 internal static class KeyListing

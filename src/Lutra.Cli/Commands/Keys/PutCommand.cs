@@ -1,9 +1,11 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Lutra.Abstractions.Transactions;
+using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Client;
+namespace Lutra.Cli.Commands.Keys;
 
 internal sealed class PutCommand : ClientCommand
 {

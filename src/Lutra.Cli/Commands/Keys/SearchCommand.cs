@@ -1,11 +1,13 @@
 using System.CommandLine;
+using Lutra.Abstractions;
+using Lutra.Cli.Client;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Keyspace.Auth;
 using Lutra.Server.Diffs;
 
-namespace Lutra.Cli.Client;
+namespace Lutra.Cli.Commands.Keys;
 
 /// <summary>Reads a range page by page and prints the keys that match, so it needs nothing from the server that etcd lacks.</summary>
 internal sealed class SearchCommand : ClientCommand

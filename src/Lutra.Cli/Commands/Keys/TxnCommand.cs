@@ -1,8 +1,9 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Lutra.Cli.Client;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Client;
+namespace Lutra.Cli.Commands.Keys;
 
 internal sealed class TxnCommand : ClientCommand
 {

@@ -1,11 +1,12 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Lutra.Abstractions;
 using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Leases;
+namespace Lutra.Cli.Commands.Leases;
 
 internal static class LeaseCommand
 {

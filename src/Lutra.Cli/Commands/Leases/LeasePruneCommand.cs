@@ -1,10 +1,11 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Lutra.Abstractions;
 using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Leases;
+namespace Lutra.Cli.Commands.Leases;
 
 /// <summary>
 /// Revokes leases that have no keys. The store cannot do that by itself, because a lease that an old release left behind looks like one

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using Lutra.Cli.Client;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Members;
+namespace Lutra.Cli.Commands.Members;
 
 /// <summary><c>lutra leader</c> and <c>lutra leader transfer</c>.</summary>
 internal sealed class LeaderCommand : ClientCommand

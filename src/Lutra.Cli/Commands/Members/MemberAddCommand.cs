@@ -2,10 +2,10 @@ using System.CommandLine;
 using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 using Lutra.Server.Doctor;
 
-namespace Lutra.Cli.Members;
+namespace Lutra.Cli.Commands.Members;
 
 internal sealed class MemberAddCommand : ClientCommand
 {

@@ -2,7 +2,7 @@ using System.CommandLine;
 using Lutra.Cli.Client;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Members;
+namespace Lutra.Cli.Commands.Members;
 
 internal static class MemberCommand
 {

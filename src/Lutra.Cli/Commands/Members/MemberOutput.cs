@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Members;
+namespace Lutra.Cli.Commands.Members;
 
 internal static class MemberOutput
 {

@@ -1,4 +1,4 @@
-namespace Lutra.Cli.Members;
+namespace Lutra.Cli.Commands.Members;
 
 /// <summary>
 /// Explains a change of the members that has timed out. The node waits longer for a leader than the client waits for the node, so the

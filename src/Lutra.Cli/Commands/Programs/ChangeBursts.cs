@@ -1,7 +1,9 @@
 using System.Diagnostics;
 using System.Threading.Channels;
+using Lutra.Abstractions.Failures;
+using Lutra.Abstractions.Watches;
 
-namespace Lutra.Cli.Jobs;
+namespace Lutra.Cli.Commands.Programs;
 
 /// <summary>
 /// Tells when to read some ranges again: after each burst of changes, across outages and compactions. The start counts as a change, so

@@ -1,7 +1,9 @@
+using Lutra.Abstractions.Coordination;
+using Lutra.Abstractions.Operations;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Jobs;
+namespace Lutra.Cli.Commands.Programs;
 
 /// <summary>
 /// An expiring key that says that a lock's command was started recently. It lies outside <c>NAME/</c>, where etcd's clients would wait

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Lutra.Cli.Documents;
 
-namespace Lutra.Cli.Jobs;
+namespace Lutra.Cli.Commands.Programs;
 
 /// <summary>The options that choose a program's <see cref="StoredEnvironment"/>.</summary>
 internal sealed class EnvironmentOptions

@@ -2,13 +2,13 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Unicode;
+using Lutra.Abstractions.Documents;
 using Lutra.Cli.Output;
 using Lutra.Client.Connections;
-using Lutra.Documents;
-using Lutra.Server.Logging;
+using Lutra.Server.Text;
 using Lutra.Storage.Files;
 
-namespace Lutra.Cli.Jobs;
+namespace Lutra.Cli.Commands.Programs;
 
 /// <summary>A local copy of a program's stored keys, from which it can start during an outage. docs/formats.md describes it.</summary>
 internal sealed partial class FallbackFile(string path, StoredEnvironment environment)

@@ -7,7 +7,7 @@ using Lutra.Cli.Output;
 using Lutra.Cli.Supervision;
 using Lutra.Client;
 
-namespace Lutra.Cli.Jobs;
+namespace Lutra.Cli.Commands.Programs;
 
 /// <summary>Base of the commands that run the program after <c>--</c>.</summary>
 internal abstract class JobCommand(string name, string description) : ClientCommand(name, description)

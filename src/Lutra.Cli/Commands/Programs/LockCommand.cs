@@ -4,7 +4,7 @@ using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Cli.Supervision;
 
-namespace Lutra.Cli.Jobs;
+namespace Lutra.Cli.Commands.Programs;
 
 /// <summary>Runs a command under a lock, or lists the lock's queue.</summary>
 internal sealed class LockCommand : JobCommand

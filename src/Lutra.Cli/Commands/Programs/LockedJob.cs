@@ -1,7 +1,9 @@
+using Lutra.Abstractions.Coordination;
+using Lutra.Abstractions.Failures;
 using Lutra.Cli.Output;
 using Lutra.Cli.Supervision;
 
-namespace Lutra.Cli.Jobs;
+namespace Lutra.Cli.Commands.Programs;
 
 /// <summary>Takes a lock, runs a command for no longer than its lease is certain to last, and releases it.</summary>
 internal sealed class LockedJob(ILutraClient client, string name)

@@ -1,11 +1,11 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Lutra.Cli.Commands.Programs.Rollouts;
 using Lutra.Cli.Input;
-using Lutra.Cli.Jobs.Rollouts;
 using Lutra.Cli.Output;
 using Lutra.Cli.Supervision;
 
-namespace Lutra.Cli.Jobs;
+namespace Lutra.Cli.Commands.Programs;
 
 /// <summary>Runs a program with stored settings as its environment.</summary>
 internal sealed class RunCommand : JobCommand

@@ -1,9 +1,9 @@
 using System.Text;
+using Lutra.Abstractions.Documents;
 using Lutra.Cli.Output;
-using Lutra.Documents;
-using Lutra.Secrets;
+using Lutra.Extensions.Hosting.Secrets;
 
-namespace Lutra.Cli.Jobs;
+namespace Lutra.Cli.Commands.Programs;
 
 /// <param name="Revision">The revision at which all prefixes were read.</param>
 /// <param name="Variables">They include decrypted secrets, so neither they nor a hash of them may be stored or logged.</param>

@@ -1,10 +1,11 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Lutra.Abstractions.Failures;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Spectre.Console;
 
-namespace Lutra.Cli.Jobs;
+namespace Lutra.Cli.Commands.Programs;
 
 /// <summary>Prints changes, or runs a command after them, until Ctrl+C.</summary>
 internal sealed class WatchCommand : JobCommand

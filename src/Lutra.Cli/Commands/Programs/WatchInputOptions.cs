@@ -1,9 +1,9 @@
 using System.CommandLine;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
-using Lutra.Secrets;
+using Lutra.Extensions.Hosting.Secrets;
 
-namespace Lutra.Cli.Jobs;
+namespace Lutra.Cli.Commands.Programs;
 
 internal sealed record WatchInput(SecretKeyRing Secrets, bool IsTyped);
 

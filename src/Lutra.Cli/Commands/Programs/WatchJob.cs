@@ -1,12 +1,13 @@
 using System.Collections.Immutable;
 using System.ComponentModel;
 using System.Text.Unicode;
+using Lutra.Abstractions.Documents;
+using Lutra.Abstractions.Values;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Cli.Supervision;
-using Lutra.Documents;
 
-namespace Lutra.Cli.Jobs;
+namespace Lutra.Cli.Commands.Programs;
 
 /// <summary>Runs a command whenever a key or prefix differs from the state that the command last succeeded with.</summary>
 internal sealed class WatchJob(ILutraClient client, string key, bool isPrefix, WatchInput input)

@@ -1,12 +1,12 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Lutra.Cli.Commands.Snapshots;
 using Lutra.Cli.Output;
-using Lutra.Cli.Snapshots;
-using Lutra.Node;
-using Lutra.Node.Hosting;
-using Lutra.Node.Restore;
+using Lutra.Node.Backup.Restore;
+using Lutra.Node.Backup.Tools;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Recover;
+namespace Lutra.Cli.Commands.Recover;
 
 /// <summary>Creates a new cluster from the folders that are left after a majority of the nodes is lost.</summary>
 internal sealed class RecoverCommand : OfflineCommand

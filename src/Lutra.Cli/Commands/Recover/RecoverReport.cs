@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Output;
-using Lutra.Node.Restore;
+using Lutra.Node.Backup.Restore;
 
-namespace Lutra.Cli.Recover;
+namespace Lutra.Cli.Commands.Recover;
 
 /// <summary>Prints the state of the folders and which writes may be lost.</summary>
 internal static class RecoverReport

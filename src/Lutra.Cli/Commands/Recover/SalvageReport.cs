@@ -2,9 +2,9 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Output;
-using Lutra.Node.Restore;
+using Lutra.Node.Backup.Restore;
 
-namespace Lutra.Cli.Recover;
+namespace Lutra.Cli.Commands.Recover;
 
 /// <summary>Prints what is left out of a corrupt folder.</summary>
 internal static class SalvageReport

@@ -1,9 +1,12 @@
 using System.Runtime.CompilerServices;
+using Lutra.Abstractions;
+using Lutra.Abstractions.History;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Node.Backup;
+using Lutra.Node.Backup.Reading;
 
-namespace Lutra.Cli.Revisions;
+namespace Lutra.Cli.Commands.Revisions;
 
 /// <summary>
 /// A revert whose past state comes from a backup. The cluster cannot read that, so this process decides the steps and writes them as any

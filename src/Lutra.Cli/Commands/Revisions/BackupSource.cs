@@ -1,10 +1,12 @@
 using System.Diagnostics;
-using Lutra.Cli.Backup;
+using Lutra.Cli.Commands.Backup;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Backup.Reading;
 
-namespace Lutra.Cli.Revisions;
+namespace Lutra.Cli.Commands.Revisions;
 
 /// <summary>A backup as the source of past states.</summary>
 /// <param name="Timeline">See <see cref="RestoreRequest.Timeline"/>.</param>

@@ -1,9 +1,9 @@
 using System.CommandLine;
-using Lutra.Cli.Backup;
+using Lutra.Cli.Commands.Backup;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Revisions;
+namespace Lutra.Cli.Commands.Revisions;
 
 /// <summary><c>--from-backup</c>, which reads the past from a backup instead of the cluster, and the options that go with it.</summary>
 internal sealed class BackupSourceOptions

@@ -1,8 +1,9 @@
+using Lutra.Abstractions.Documents;
+using Lutra.Abstractions.Transactions;
 using Lutra.Cli.Output;
-using Lutra.Documents;
 using Spectre.Console;
 
-namespace Lutra.Cli.Revisions;
+namespace Lutra.Cli.Commands.Revisions;
 
 /// <summary>Prints changes as they arrive, a line for each. A table shows only the first keys of a large revision.</summary>
 /// <param name="withLeases">Whether plain lines end with the lease. Tables and JSON always show it.</param>

@@ -1,9 +1,9 @@
 using System.Text.Json.Nodes;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Protocol;
+using Lutra.Protocol.History;
 
-namespace Lutra.Cli.Revisions;
+namespace Lutra.Cli.Commands.Revisions;
 
 /// <summary>How history, diff, undo and revert print changes and values.</summary>
 internal static class ChangeText

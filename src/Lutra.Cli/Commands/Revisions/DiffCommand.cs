@@ -1,12 +1,13 @@
 using System.CommandLine;
+using Lutra.Abstractions.Documents;
+using Lutra.Abstractions.Values;
 using Lutra.Cli.Client;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Documents;
 using Lutra.Server.Diffs;
 
-namespace Lutra.Cli.Revisions;
+namespace Lutra.Cli.Commands.Revisions;
 
 /// <summary>Lists the keys that differ between two times or revisions, between two folders, or between a folder and a file.</summary>
 internal sealed class DiffCommand : ClientCommand

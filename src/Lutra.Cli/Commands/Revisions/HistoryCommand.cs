@@ -3,7 +3,7 @@ using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Revisions;
+namespace Lutra.Cli.Commands.Revisions;
 
 /// <summary>Lists changes with their time and user, oldest first.</summary>
 internal sealed class HistoryCommand : ClientCommand

@@ -1,9 +1,11 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Unicode;
-using Lutra.StateMachines;
+using Lutra.Abstractions.History;
+using Lutra.Abstractions.StateMachines.Log;
+using Lutra.Abstractions.Values;
 
-namespace Lutra.Cli.Revisions;
+namespace Lutra.Cli.Commands.Revisions;
 
 /// <summary>Takes a state machine back as a whole, if the prefix of a revert turns out to be exactly that of one.</summary>
 /// <param name="readPast">Lists keys as they were at the revision to go back to.</param>

@@ -2,7 +2,7 @@ using System.CommandLine;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Revisions;
+namespace Lutra.Cli.Commands.Revisions;
 
 /// <summary>Asks history and diff for the whole difference of every value.</summary>
 internal sealed class PatchOption : Option<bool>

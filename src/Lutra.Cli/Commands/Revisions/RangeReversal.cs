@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Output;
-using Lutra.Protocol;
+using Lutra.Protocol.History;
 
-namespace Lutra.Cli.Revisions;
+namespace Lutra.Cli.Commands.Revisions;
 
 /// <summary>A revert of a range, to a state in the cluster's history or in a backup.</summary>
 internal sealed class RangeReversal : Reversal<KeyRevert>

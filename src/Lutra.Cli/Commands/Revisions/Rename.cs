@@ -1,6 +1,7 @@
-using Lutra.Documents;
+using Lutra.Abstractions.Documents;
+using Lutra.Abstractions.History;
 
-namespace Lutra.Cli.Revisions;
+namespace Lutra.Cli.Commands.Revisions;
 
 /// <summary>A revision that only gives a key, or all its keys with a prefix, another name. The history does not record that.</summary>
 internal sealed record Rename(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> To, int Keys)

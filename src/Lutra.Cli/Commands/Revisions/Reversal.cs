@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Revisions;
+namespace Lutra.Cli.Commands.Revisions;
 
 /// <summary>What an undo and a revert share: a dry run that is shown, the confirmation, and a second pass that writes.</summary>
 /// <typeparam name="T">What happens to one key.</typeparam>

@@ -2,7 +2,7 @@ using System.CommandLine;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Revisions;
+namespace Lutra.Cli.Commands.Revisions;
 
 internal readonly record struct ReversalChoices(bool IsConfirmed, bool IsDryRun, bool DropsEndedLeases, bool ShowsValues, bool Masks);
 

@@ -1,10 +1,11 @@
 using System.CommandLine;
+using Lutra.Abstractions.StateMachines.Log;
+using Lutra.Abstractions.Values;
 using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.StateMachines;
 
-namespace Lutra.Cli.Revisions;
+namespace Lutra.Cli.Commands.Revisions;
 
 /// <summary>Puts a key or a prefix back as it was at a time or revision.</summary>
 internal sealed class RevertCommand : ClientCommand

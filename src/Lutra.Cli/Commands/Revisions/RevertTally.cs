@@ -1,6 +1,6 @@
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Revisions;
+namespace Lutra.Cli.Commands.Revisions;
 
 /// <summary>Counts the actions of one pass of an undo or a revert, and describes them.</summary>
 internal sealed class RevertTally

@@ -4,9 +4,9 @@ using System.Text.Json.Nodes;
 using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Protocol;
+using Lutra.Protocol.History;
 
-namespace Lutra.Cli.Revisions;
+namespace Lutra.Cli.Commands.Revisions;
 
 /// <summary>Reverts the changes of one revision.</summary>
 internal sealed class UndoCommand : ClientCommand

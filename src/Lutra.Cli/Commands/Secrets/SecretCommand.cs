@@ -1,11 +1,11 @@
 using System.CommandLine;
 using System.Text;
+using Lutra.Abstractions.Documents;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Documents;
 
-namespace Lutra.Cli.Secrets;
+namespace Lutra.Cli.Commands.Secrets;
 
 /// <summary>Base of the commands of <c>lutra secret</c>, none of which contacts a server.</summary>
 internal abstract class SecretCommand : Command

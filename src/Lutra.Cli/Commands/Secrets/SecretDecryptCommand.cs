@@ -1,11 +1,11 @@
 using System.CommandLine;
+using Lutra.Abstractions.Documents;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Documents;
-using Lutra.Secrets;
+using Lutra.Extensions.Hosting.Secrets;
 
-namespace Lutra.Cli.Secrets;
+namespace Lutra.Cli.Commands.Secrets;
 
 internal sealed class SecretDecryptCommand : SecretCommand
 {

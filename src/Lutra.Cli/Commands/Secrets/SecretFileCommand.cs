@@ -1,10 +1,10 @@
 using System.CommandLine;
+using Lutra.Abstractions.Documents;
 using Lutra.Cli.Output;
-using Lutra.Documents;
-using Lutra.Secrets;
+using Lutra.Extensions.Hosting.Secrets;
 using Microsoft.IdentityModel.Tokens;
 
-namespace Lutra.Cli.Secrets;
+namespace Lutra.Cli.Commands.Secrets;
 
 /// <summary>Base of the commands that encrypt values of a settings file in place.</summary>
 internal abstract class SecretFileCommand : SecretCommand

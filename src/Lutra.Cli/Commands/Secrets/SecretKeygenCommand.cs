@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Security.Cryptography;
 using Lutra.Cli.Output;
-using Lutra.Secrets;
+using Lutra.Extensions.Hosting.Secrets;
 
-namespace Lutra.Cli.Secrets;
+namespace Lutra.Cli.Commands.Secrets;
 
 internal sealed class SecretKeygenCommand : SecretCommand
 {

@@ -1,9 +1,9 @@
 using System.CommandLine;
+using Lutra.Abstractions.Documents;
 using Lutra.Cli.Documents;
-using Lutra.Documents;
-using Lutra.Secrets;
+using Lutra.Extensions.Hosting.Secrets;
 
-namespace Lutra.Cli.Secrets;
+namespace Lutra.Cli.Commands.Secrets;
 
 internal sealed class SecretRotateCommand : SecretFileCommand
 {

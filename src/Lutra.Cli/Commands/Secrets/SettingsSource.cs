@@ -1,10 +1,10 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using Lutra.Abstractions.Documents;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
-using Lutra.Documents;
 
-namespace Lutra.Cli.Secrets;
+namespace Lutra.Cli.Commands.Secrets;
 
 /// <summary>The text of a settings file, in which values can be replaced without changing its comments, layout or encoding.</summary>
 internal sealed partial class SettingsSource

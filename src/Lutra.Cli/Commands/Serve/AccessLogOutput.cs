@@ -1,6 +1,6 @@
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Serve;
+namespace Lutra.Cli.Commands.Serve;
 
 /// <summary>
 /// Writes an access log on /dev/stdout or /dev/stderr to the inherited descriptor. Opening the path fails for systemd's socket and for

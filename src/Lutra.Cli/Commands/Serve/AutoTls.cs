@@ -1,9 +1,10 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using Lutra.Abstractions;
 using Lutra.Storage.Files;
 using Lutra.Tls;
 
-namespace Lutra.Cli.Serve;
+namespace Lutra.Cli.Commands.Serve;
 
 /// <summary>The self-signed certificate of <c>--auto-tls</c>. Created at the first start and renewed before it expires.</summary>
 /// <param name="File">The path of the PEM file with certificate, CA and key.</param>

@@ -1,9 +1,9 @@
 using Lutra.Cli.Settings;
 using Lutra.Hosting;
-using Lutra.Node;
-using Lutra.Node.Hosting;
+using Lutra.Node.Backup.Tools;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Serve;
+namespace Lutra.Cli.Commands.Serve;
 
 /// <summary>
 /// Checks what a data folder holds before a node is started in it, so that no store looks empty because of how it was started.

@@ -1,9 +1,11 @@
 using System.Text;
-using Lutra.Node.Api;
+using Lutra.Abstractions.Values;
+using Lutra.Node.Api.Audit;
+using Lutra.Node.Api.Host;
 using Lutra.Server.Logging;
 using Microsoft.Extensions.Logging;
 
-namespace Lutra.Cli.Serve;
+namespace Lutra.Cli.Commands.Serve;
 
 /// <summary>
 /// Writes the log to a file, and keeps the current and the previous one. A line that cannot be written throws, so that the node's

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Lutra.Cli.Serve;
+namespace Lutra.Cli.Commands.Serve;
 
 internal static partial class ForegroundTerminal
 {

@@ -1,6 +1,6 @@
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Serve;
+namespace Lutra.Cli.Commands.Serve;
 
 /// <summary>Warns of variables that a node ignores, although whoever set them relies on their effect.</summary>
 internal static class IgnoredVariables

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Lutra.Cli.Serve;
+namespace Lutra.Cli.Commands.Serve;
 
 /// <summary>A script starts a program with <c>&amp;</c> with SIGINT ignored, and .NET then installs no handler for it.</summary>
 internal static partial class InterruptSignal

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Logging.Console;
 
-namespace Lutra.Cli.Serve;
+namespace Lutra.Cli.Commands.Serve;
 
 /// <summary>Formats an event as a line of JSON, with <c>level</c> and the fields of .NET's console log.</summary>
 /// <param name="hasEtcdFields">The line begins with the fields that every line of etcd has.</param>

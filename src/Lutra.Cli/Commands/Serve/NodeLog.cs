@@ -1,7 +1,7 @@
 using Lutra.Node;
 using Microsoft.Extensions.Logging;
 
-namespace Lutra.Cli.Serve;
+namespace Lutra.Cli.Commands.Serve;
 
 /// <summary>Writes the node's events to the log.</summary>
 internal static partial class NodeLog

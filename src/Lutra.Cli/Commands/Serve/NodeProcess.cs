@@ -3,10 +3,12 @@ using Lutra.Cli.Memory;
 using Lutra.Cli.Output;
 using Lutra.Hosting;
 using Lutra.Node;
-using Lutra.Node.Api;
+using Lutra.Node.Api.Audit;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 using Lutra.Server.Logging;
 
-namespace Lutra.Cli.Serve;
+namespace Lutra.Cli.Commands.Serve;
 
 /// <summary>Runs a node until a signal, the end of its input, or a fatal error.</summary>
 internal static class NodeProcess

@@ -1,11 +1,11 @@
 using Lutra.Cli.Client;
+using Lutra.Cli.Commands.Shell;
 using Lutra.Cli.Output;
-using Lutra.Cli.Shell;
 using Lutra.Client;
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 using Lutra.Tls;
 
-namespace Lutra.Cli.Serve;
+namespace Lutra.Cli.Commands.Serve;
 
 /// <summary>The shell of a running node (<c>--interactive</c>). "exit" stops the node.</summary>
 internal sealed class NodePrompt

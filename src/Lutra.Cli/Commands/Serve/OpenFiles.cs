@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Lutra.Cli.Serve;
+namespace Lutra.Cli.Commands.Serve;
 
 /// <summary>The soft limit of open files, which the .NET runtime raises by itself and a native program does not.</summary>
 internal static partial class OpenFiles

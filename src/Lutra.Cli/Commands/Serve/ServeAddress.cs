@@ -1,7 +1,7 @@
 using System.Net.NetworkInformation;
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Serve;
+namespace Lutra.Cli.Commands.Serve;
 
 /// <summary>
 /// The node's addresses for clients and peers, from <c>--addr</c>, <c>--port</c>, <c>--peer-addr</c> and <c>--raft-addr</c>.

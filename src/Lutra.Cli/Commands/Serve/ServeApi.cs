@@ -1,10 +1,10 @@
-using Lutra.Server.Options;
-using Lutra.Cli.Settings;
-using Lutra.Node;
+using Lutra.Cli.Documents;
+using Lutra.Node.Model.Options;
 using Lutra.Server;
 using Lutra.Server.Auth;
+using Lutra.Server.Calls.Auth;
 
-namespace Lutra.Cli.Serve;
+namespace Lutra.Cli.Commands.Serve;
 
 /// <summary>The options of the server.</summary>
 internal static class ServeApi

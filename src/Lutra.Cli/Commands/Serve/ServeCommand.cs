@@ -1,11 +1,11 @@
 using System.CommandLine;
+using Lutra.Cli.Commands.Shell;
 using Lutra.Cli.Output;
 using Lutra.Cli.Settings;
-using Lutra.Cli.Shell;
 using Lutra.Hosting;
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Serve;
+namespace Lutra.Cli.Commands.Serve;
 
 internal static class ServeCommand
 {

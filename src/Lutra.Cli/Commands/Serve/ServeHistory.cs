@@ -1,7 +1,8 @@
-using Lutra.Cli.Backup;
-using Lutra.Node;
+using Lutra.Abstractions;
+using Lutra.Cli.Commands.Backup;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Serve;
+namespace Lutra.Cli.Commands.Serve;
 
 /// <summary>The options for automatic compaction and continuous backup.</summary>
 internal static class ServeHistory

@@ -1,11 +1,11 @@
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 using Lutra.Server.Diagnostics;
 using Lutra.Server.Logging;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
 
-namespace Lutra.Cli.Serve;
+namespace Lutra.Cli.Commands.Serve;
 
 /// <summary>The log of the process.</summary>
 /// <param name="Outputs">"stderr", "stdout" or paths of files.</param>

@@ -1,11 +1,12 @@
+using Lutra.Abstractions;
+using Lutra.Cli.Commands.Shell;
 using Lutra.Cli.Settings;
-using Lutra.Cli.Shell;
 using Lutra.Hosting;
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 using Lutra.Server;
 using Lutra.Server.Port;
 
-namespace Lutra.Cli.Serve;
+namespace Lutra.Cli.Commands.Serve;
 
 /// <summary>The options of <c>lutra serve</c>, with what follows from combinations of them.</summary>
 /// <param name="AddressNote">A message about a port that was chosen automatically, or null.</param>

@@ -1,11 +1,11 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net.Security;
 using System.Security.Authentication;
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 using Lutra.Server.Tls;
 using Lutra.Tls;
 
-namespace Lutra.Cli.Serve;
+namespace Lutra.Cli.Commands.Serve;
 
 /// <summary>The TLS options, named as in etcd.</summary>
 /// <param name="Server">For clients. Null: no TLS.</param>

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Text;
 
-namespace Lutra.Cli.Serve;
+namespace Lutra.Cli.Commands.Serve;
 
 /// <summary>
 /// Reports a node's start to systemd (<c>Type=notify</c>) by datagrams to the socket in NOTIFY_SOCKET, see sd_notify(3).

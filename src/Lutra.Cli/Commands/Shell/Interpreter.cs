@@ -1,9 +1,9 @@
 using Lutra.Cli.Client;
+using Lutra.Cli.Commands.Shell.Verbs;
 using Lutra.Cli.Output;
-using Lutra.Cli.Shell.Verbs;
 using Lutra.Client;
 
-namespace Lutra.Cli.Shell;
+namespace Lutra.Cli.Commands.Shell;
 
 /// <summary>
 /// Finds and runs the commands of the shell, and reports their errors. The shell's own verbs come first, because scripts rely on what they

@@ -1,9 +1,10 @@
 using System.CommandLine;
+using Lutra.Abstractions.Values;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Client;
 
-namespace Lutra.Cli.Shell;
+namespace Lutra.Cli.Commands.Shell;
 
 /// <summary>The commands of the command line, which a prompt runs for the lines that its own verbs do not take.</summary>
 /// <param name="Root">Builds the tree of commands.</param>

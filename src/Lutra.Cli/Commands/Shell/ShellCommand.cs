@@ -3,7 +3,7 @@ using Lutra.Cli.Client;
 using Lutra.Cli.Output;
 using Lutra.Client;
 
-namespace Lutra.Cli.Shell;
+namespace Lutra.Cli.Commands.Shell;
 
 internal sealed class ShellCommand : ClientCommand
 {

@@ -1,8 +1,8 @@
 using System.Text;
 using Lutra.Cli.Client;
-using Lutra.Cli.Shell.Editing;
+using Lutra.Cli.Commands.Shell.Editing;
 
-namespace Lutra.Cli.Shell;
+namespace Lutra.Cli.Commands.Shell;
 
 /// <summary>Completes the word before the cursor: the first one to a command, others to keys or to arguments of the command.</summary>
 internal sealed class ShellCompletion(Interpreter interpreter, ShellContext shell)

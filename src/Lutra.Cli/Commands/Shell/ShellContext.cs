@@ -1,6 +1,6 @@
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Shell;
+namespace Lutra.Cli.Commands.Shell;
 
 /// <summary>The state that the commands of a shell session share.</summary>
 /// <param name="Connect">Creates a client for a single server, for "status SERVER".</param>

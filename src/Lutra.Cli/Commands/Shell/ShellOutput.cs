@@ -1,6 +1,7 @@
-using Lutra.Cli.Shell.Editing;
+using Lutra.Abstractions.Values;
+using Lutra.Cli.Commands.Shell.Editing;
 
-namespace Lutra.Cli.Shell;
+namespace Lutra.Cli.Commands.Shell;
 
 /// <summary>The output of a shell. Thread-safe.</summary>
 internal interface IShellOutput

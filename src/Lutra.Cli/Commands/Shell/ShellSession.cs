@@ -1,11 +1,11 @@
 using System.Runtime.InteropServices;
 using Lutra.Cli.Client;
+using Lutra.Cli.Commands.Shell.Editing;
+using Lutra.Cli.Commands.Shell.Verbs;
 using Lutra.Cli.Output;
-using Lutra.Cli.Shell.Editing;
-using Lutra.Cli.Shell.Verbs;
 using Lutra.Client;
 
-namespace Lutra.Cli.Shell;
+namespace Lutra.Cli.Commands.Shell;
 
 /// <summary>
 /// Reads and runs commands from a terminal or a pipe. Used by <c>lutra shell</c>, <c>lutra dev</c> and the prompt of a node.

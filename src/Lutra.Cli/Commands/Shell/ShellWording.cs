@@ -1,4 +1,4 @@
-namespace Lutra.Cli.Shell;
+namespace Lutra.Cli.Commands.Shell;
 
 /// <summary>The messages of a shell. The prompt of a node and the client shell use different ones, which existing scripts expect.</summary>
 /// <param name="Succeeded">After a write.</param>

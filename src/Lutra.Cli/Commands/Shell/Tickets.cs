@@ -1,6 +1,6 @@
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Shell;
+namespace Lutra.Cli.Commands.Shell;
 
 /// <summary>
 /// Writes that run in the background (<c>--sync=false</c>). Each prints a ticket number at once and its result once it is committed.

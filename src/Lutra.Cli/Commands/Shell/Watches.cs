@@ -1,6 +1,6 @@
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Shell;
+namespace Lutra.Cli.Commands.Shell;
 
 /// <summary>Watches that run in the background of a session and print each change.</summary>
 internal sealed class Watches(IShellOutput output)

@@ -5,7 +5,7 @@ using Lutra.Simulation.Coverage;
 using Lutra.Simulation.Runs;
 using Spectre.Console;
 
-namespace Lutra.Cli.Sim;
+namespace Lutra.Cli.Commands.Sim;
 
 /// <summary><c>lutra sim</c>: runs simulated clusters with faults, one per seed, and reports the seeds that fail.</summary>
 internal static class SimCommand

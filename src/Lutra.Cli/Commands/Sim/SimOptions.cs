@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.CommandLine;
 using Lutra.Simulation.Runs;
 
-namespace Lutra.Cli.Sim;
+namespace Lutra.Cli.Commands.Sim;
 
 internal sealed class SimOptions
 {

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Lutra.Simulation.Runs;
 
-namespace Lutra.Cli.Sim;
+namespace Lutra.Cli.Commands.Sim;
 
 /// <summary>The scenarios to run: drawn from the seeds, with the overrides of the command line.</summary>
 internal sealed record SimPlan(ulong First, int Count, int Jobs, TimeSpan? FaultsFor)

@@ -2,7 +2,7 @@ using Lutra.Cli.Output;
 using Lutra.Simulation.Reports;
 using Lutra.Simulation.Runs;
 
-namespace Lutra.Cli.Sim;
+namespace Lutra.Cli.Commands.Sim;
 
 /// <summary>Writes a folder with reports for each failed seed.</summary>
 internal static class SimReports

@@ -3,7 +3,7 @@ using Lutra.Raft;
 using Lutra.Simulation.Coverage;
 using Lutra.Simulation.Runs;
 
-namespace Lutra.Cli.Sim;
+namespace Lutra.Cli.Commands.Sim;
 
 internal sealed class SimSummary
 {

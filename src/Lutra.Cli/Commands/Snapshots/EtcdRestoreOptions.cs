@@ -1,10 +1,10 @@
 using System.CommandLine;
 using Lutra.Cli.Output;
 using Lutra.Cli.Settings;
-using Lutra.Node;
-using Lutra.Node.Restore;
+using Lutra.Node.Backup.Restore;
+using Lutra.Node.Model;
 
-namespace Lutra.Cli.Snapshots;
+namespace Lutra.Cli.Commands.Snapshots;
 
 /// <summary>The options of <c>etcdutl snapshot restore</c> that describe a member, for a node that will run <c>lutra etcd</c>.</summary>
 internal sealed class EtcdRestoreOptions

@@ -2,10 +2,10 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Output;
 using Lutra.Keyspace.Snapshots.Etcd;
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 using Lutra.Storage.Files;
 
-namespace Lutra.Cli.Snapshots;
+namespace Lutra.Cli.Commands.Snapshots;
 
 /// <summary>Verifies a snapshot of etcd and prints its contents.</summary>
 internal static class EtcdSnapshotReport

@@ -2,10 +2,11 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Output;
 using Lutra.Cli.Settings;
-using Lutra.Node;
+using Lutra.Node.Backup.Restore;
+using Lutra.Node.Model.Options;
 using Lutra.Node.Restore;
 
-namespace Lutra.Cli.Snapshots;
+namespace Lutra.Cli.Commands.Snapshots;
 
 /// <summary>The options and the output of the commands that restore a node.</summary>
 /// <param name="readService">Gives the defaults of <c>lutra etcd snapshot restore</c>; null for other commands.</param>

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Snapshots;
+namespace Lutra.Cli.Commands.Snapshots;
 
 internal static class SnapshotCommand
 {

@@ -4,7 +4,7 @@ using Lutra.Cli.Output;
 using Lutra.Keyspace.Snapshots;
 using Lutra.Storage.Files;
 
-namespace Lutra.Cli.Snapshots;
+namespace Lutra.Cli.Commands.Snapshots;
 
 /// <summary>A snapshot file. A link is resolved, so that writing does not replace it.</summary>
 internal sealed class SnapshotFile

@@ -3,7 +3,7 @@ using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Storage.Files;
 
-namespace Lutra.Cli.Snapshots;
+namespace Lutra.Cli.Commands.Snapshots;
 
 /// <summary>
 /// A snapshot that a command reads. Its parts are not read in order, so standard input (<c>-</c>), pipes and files compressed with gzip are

@@ -4,7 +4,7 @@ using Lutra.Cli.Output;
 using Lutra.Keyspace.Snapshots;
 using Lutra.Keyspace.Snapshots.Etcd;
 
-namespace Lutra.Cli.Snapshots;
+namespace Lutra.Cli.Commands.Snapshots;
 
 /// <summary>Verifies a snapshot and prints its contents.</summary>
 internal sealed class SnapshotInspectCommand : OfflineCommand

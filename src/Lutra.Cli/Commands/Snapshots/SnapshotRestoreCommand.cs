@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Lutra.Cli.Output;
-using Lutra.Node.Hosting;
+using Lutra.Node.Backup.Tools;
 
-namespace Lutra.Cli.Snapshots;
+namespace Lutra.Cli.Commands.Snapshots;
 
 internal sealed class SnapshotRestoreCommand : OfflineCommand
 {

@@ -5,7 +5,7 @@ using Lutra.Cli.Supervision;
 using Lutra.Keyspace.Snapshots;
 using Lutra.Storage.Files;
 
-namespace Lutra.Cli.Snapshots;
+namespace Lutra.Cli.Commands.Snapshots;
 
 /// <summary>Saves a snapshot of a running cluster. The file is verified and synced before it gets its name.</summary>
 internal sealed class SnapshotSaveCommand : ClientCommand

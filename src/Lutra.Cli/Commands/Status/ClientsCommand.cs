@@ -1,10 +1,11 @@
 using System.CommandLine;
 using System.Text.Json;
+using Lutra.Cli.Client;
 using Lutra.Cli.Output;
 using Lutra.Server.Doctor;
-using Lutra.Server.Logging;
+using Lutra.Server.Text;
 
-namespace Lutra.Cli.Client;
+namespace Lutra.Cli.Commands.Status;
 
 /// <summary>Lists the clients of all nodes with what they cost.</summary>
 internal sealed class ClientsCommand : ClientCommand

@@ -1,11 +1,12 @@
 using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Lutra.Cli.Client;
 using Lutra.Cli.Output;
 using Lutra.Client;
-using Lutra.Protocol;
+using Lutra.Protocol.Operators;
 
-namespace Lutra.Cli.Client;
+namespace Lutra.Cli.Commands.Status;
 
 /// <summary>Asks a node to check the whole cluster, and prints what is wrong, why it matters and what helps.</summary>
 internal sealed class DoctorCommand : ClientCommand

@@ -1,12 +1,13 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Keyspace;
+using Lutra.Keyspace.Reads;
 using Lutra.Server.Doctor;
-using Lutra.Server.Logging;
+using Lutra.Server.Text;
 
-namespace Lutra.Cli.Client;
+namespace Lutra.Cli.Commands.Status;
 
 /// <summary>Shows which folders and keys use the space.</summary>
 internal sealed class DuCommand : ClientCommand

@@ -1,6 +1,6 @@
-using Lutra.Protocol;
+using Lutra.Protocol.Operators;
 
-namespace Lutra.Cli.Client;
+namespace Lutra.Cli.Commands.Status;
 
 /// <summary>The findings that no node can make, because only the client knows which endpoints it takes for one store.</summary>
 internal static class SeparateClusters

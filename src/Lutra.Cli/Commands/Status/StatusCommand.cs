@@ -1,10 +1,11 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Lutra.Cli.Client;
 using Lutra.Cli.Output;
 using Lutra.Client;
 using Lutra.Server.Doctor;
 
-namespace Lutra.Cli.Client;
+namespace Lutra.Cli.Commands.Status;
 
 internal sealed class StatusCommand : ClientCommand
 {

@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
-using Lutra.Node.Api;
+using Lutra.Node.Api.Reports;
 using Lutra.Server.Doctor;
 
-namespace Lutra.Cli.Client;
+namespace Lutra.Cli.Commands.Status;
 
 /// <summary>A row of <c>lutra status</c>. It has either a status or a fault.</summary>
 internal sealed record StatusRow(string Address, NodeStatus? Status, LutraException? Fault)

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Lutra.Client;
 
-namespace Lutra.Cli.Client;
+namespace Lutra.Cli.Commands.Status;
 
 /// <summary>Asks the given endpoints for their status, and then the members that they name at their advertised addresses.</summary>
 /// <param name="connect">Opens a client for one endpoint.</param>

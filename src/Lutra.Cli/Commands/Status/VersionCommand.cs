@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Runtime.InteropServices;
 
-namespace Lutra.Cli.Client;
+namespace Lutra.Cli.Commands.Status;
 
 internal static class VersionCommand
 {

@@ -3,7 +3,7 @@ using Lutra.Cli.Client;
 using Lutra.Client;
 using Lutra.Server.Doctor;
 
-namespace Lutra.Cli.Top;
+namespace Lutra.Cli.Commands.Top;
 
 /// <summary>Asks for the state of a cluster again and again, from whichever node answers.</summary>
 internal sealed class ClusterWatch(OperatorClient reports, IReadOnlyList<string> endpoints)

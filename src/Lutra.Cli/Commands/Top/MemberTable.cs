@@ -1,9 +1,9 @@
 using Lutra.Cli.Output;
 using Lutra.Cli.Screen;
 using Lutra.Server.Doctor;
-using Lutra.Server.Logging;
+using Lutra.Server.Text;
 
-namespace Lutra.Cli.Top;
+namespace Lutra.Cli.Commands.Top;
 
 /// <summary>The members of a cluster, one a line.</summary>
 internal static class MemberTable

@@ -4,7 +4,7 @@ using Lutra.Cli.Client;
 using Lutra.Cli.Output;
 using Lutra.Cli.Screen;
 
-namespace Lutra.Cli.Top;
+namespace Lutra.Cli.Commands.Top;
 
 /// <summary>Shows a cluster live in the terminal, or prints how it is now.</summary>
 internal sealed class TopCommand : ClientCommand

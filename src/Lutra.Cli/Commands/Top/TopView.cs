@@ -2,10 +2,10 @@ using System.Globalization;
 using Lutra.Cli.Client;
 using Lutra.Cli.Output;
 using Lutra.Cli.Screen;
-using Lutra.Protocol;
-using Lutra.Server.Logging;
+using Lutra.Protocol.Operators;
+using Lutra.Server.Text;
 
-namespace Lutra.Cli.Top;
+namespace Lutra.Cli.Commands.Top;
 
 /// <summary>Draws a cluster for terminals of any size: the most important first, and in narrow ones fewer columns.</summary>
 internal static class TopView

@@ -1,9 +1,10 @@
 using System.CommandLine;
+using Lutra.Abstractions;
 using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Transfer;
+namespace Lutra.Cli.Commands.Transfer;
 
 internal sealed class ExportCommand : ClientCommand
 {

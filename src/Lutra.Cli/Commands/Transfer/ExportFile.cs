@@ -1,8 +1,9 @@
 using System.CommandLine;
+using Lutra.Abstractions.Values;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Transfer;
+namespace Lutra.Cli.Commands.Transfer;
 
 /// <summary>The file or stream that receives an export.</summary>
 internal static class ExportFile

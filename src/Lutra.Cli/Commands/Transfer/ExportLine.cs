@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 
-namespace Lutra.Cli.Transfer;
+namespace Lutra.Cli.Commands.Transfer;
 
 /// <summary>
 /// A key and its value as one line of JSON: <c>{"key":"a","value":"b"}</c>, with <c>key_base64</c> and <c>value_base64</c> for bytes that

@@ -1,10 +1,10 @@
 using System.CommandLine;
 using Lutra.Cli.Client;
+using Lutra.Cli.Commands.Transfer.FromEtcd;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Cli.Transfer.FromEtcd;
 
-namespace Lutra.Cli.Transfer;
+namespace Lutra.Cli.Commands.Transfer;
 
 /// <summary>
 /// Writes the keys of a file in transactions. After an error it names the line to continue with; importing a line twice is harmless.

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Unicode;
 
-namespace Lutra.Cli.Transfer;
+namespace Lutra.Cli.Commands.Transfer;
 
 /// <summary>A JSON object with a key and a value, while it is read.</summary>
 /// <param name="line">Where the object begins.</param>

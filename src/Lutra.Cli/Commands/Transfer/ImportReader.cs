@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Lutra.Cli.Input;
 
-namespace Lutra.Cli.Transfer;
+namespace Lutra.Cli.Commands.Transfer;
 
 /// <summary>A part of the input cannot be imported.</summary>
 internal sealed class ImportException(long line, string reason) : Exception(reason)

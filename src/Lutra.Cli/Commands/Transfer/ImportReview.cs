@@ -1,8 +1,8 @@
 using System.Text;
-using Lutra.Documents;
+using Lutra.Abstractions.Documents;
 using Lutra.Server.Diffs;
 
-namespace Lutra.Cli.Transfer;
+namespace Lutra.Cli.Commands.Transfer;
 
 /// <summary>Reads from the store what the <see cref="ChangeReview"/> of an import needs. A failed read does not fail the import.</summary>
 internal sealed class ImportReview(ILutraClient client, bool onlyMissing)

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Transfer;
+namespace Lutra.Cli.Commands.Transfer;
 
 /// <summary>Writes the batches of an import, and counts what they do to the keys that exist.</summary>
 /// <param name="onlyMissing">Leaves keys that exist as they are.</param>

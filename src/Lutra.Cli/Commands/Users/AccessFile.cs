@@ -1,11 +1,12 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
+using Lutra.Abstractions.Documents;
 using Lutra.Cli.Documents;
-using Lutra.Documents;
+using Lutra.Node.Model.Options;
 using Lutra.Server.Rest.Users;
 
-namespace Lutra.Cli.Users;
+namespace Lutra.Cli.Commands.Users;
 
 /// <summary>Accounts and quotas as YAML or JSON. Only the shape is checked here; the server checks the content.</summary>
 internal static class AccessFile

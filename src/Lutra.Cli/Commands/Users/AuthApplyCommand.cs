@@ -6,10 +6,10 @@ using Lutra.Cli.Output;
 using Lutra.Client;
 using Lutra.Client.Rest;
 using Lutra.Client.Retry;
-using Lutra.Node.Api;
+using Lutra.Node.Api.Handlers;
 using Lutra.Server.Rest.Users;
 
-namespace Lutra.Cli.Users;
+namespace Lutra.Cli.Commands.Users;
 
 internal sealed class AuthApplyCommand : ClientCommand
 {

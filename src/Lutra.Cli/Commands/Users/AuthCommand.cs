@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using Lutra.Cli.Client;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Users;
+namespace Lutra.Cli.Commands.Users;
 
 internal static class AuthCommand
 {

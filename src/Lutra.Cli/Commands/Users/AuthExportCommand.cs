@@ -6,7 +6,7 @@ using Lutra.Client;
 using Lutra.Client.Retry;
 using Lutra.Server.Rest.Users;
 
-namespace Lutra.Cli.Users;
+namespace Lutra.Cli.Commands.Users;
 
 internal sealed class AuthExportCommand : ClientCommand
 {

@@ -4,7 +4,7 @@ using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Users;
+namespace Lutra.Cli.Commands.Users;
 
 internal static class UserCommand
 {

@@ -11,7 +11,7 @@ using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Caching.Hybrid;
 
 /// <summary>Chooses the serializer of a type: one among the services, or else text and bytes as they are, and JSON for the rest.</summary>
 internal sealed class CacheSerializers(IServiceProvider services, JsonSerializerOptions? json)

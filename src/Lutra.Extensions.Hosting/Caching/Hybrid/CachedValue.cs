@@ -2,7 +2,7 @@
 using System.Buffers;
 using Microsoft.Extensions.Caching.Hybrid;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Caching.Hybrid;
 
 /// <summary>A value in a replica's memory. Callers share it if its type is immutable, and otherwise each deserializes a copy.</summary>
 internal sealed class CachedValue<T>

@@ -1,7 +1,7 @@
 #if NET9_0_OR_GREATER
 using System.Collections.Immutable;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Caching.Hybrid;
 
 /// <summary>
 /// A replica claims a missing entry before it computes the value, and stores the value only over that claim. A removal deletes the claim,

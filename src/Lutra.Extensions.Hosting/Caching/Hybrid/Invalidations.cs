@@ -1,7 +1,8 @@
 #if NET9_0_OR_GREATER
 using System.Text;
+using Lutra.Abstractions.Views;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Caching.Hybrid;
 
 /// <summary>
 /// Follows the feed of a cache, and ends the proofs that depend on an announced name. A name has a stamp for as long as a proof refers to

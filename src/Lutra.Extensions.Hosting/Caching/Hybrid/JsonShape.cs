@@ -1,7 +1,7 @@
 #if NET9_0_OR_GREATER
 using System.Text.Json;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Caching.Hybrid;
 
 /// <summary>
 /// Recognizes JSON that was written for another type, which deserializes without an error and leaves members at their defaults. Only names

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Internal;
 using Microsoft.Extensions.Logging;
 using static Microsoft.Extensions.Caching.Hybrid.HybridCacheEntryFlags;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Caching.Hybrid;
 
 /// <summary>
 /// A cache in each replica's memory above one in the store, whose changes reach all replicas. See docs/design/decisions/caches.md.

@@ -1,5 +1,5 @@
 #if NET9_0_OR_GREATER
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Caching.Hybrid;
 
 /// <summary>That a value was current at a revision, and the stamps of the names whose change would end that.</summary>
 /// <param name="Stamps">Those of the whole cache, of the key, and of each tag.</param>

@@ -2,7 +2,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Caching.Hybrid;
 
-namespace Lutra.Extensions.Hosting;
+namespace Lutra.Extensions.Hosting.Caching.Hybrid;
 
 /// <summary>Lets concurrent misses of one key share a load, which is cancelled only when all of them are. Thread-safe.</summary>
 internal sealed class SharedLoads

@@ -1,6 +1,6 @@
 using Lutra.Storage.Bytes;
 
-namespace Lutra.Keyspace.Snapshots.Etcd;
+namespace Lutra.Keyspace.Layout.Etcd;
 
 /// <summary>Writes protobuf fields 1 to 15 for etcd's files; omits default values.</summary>
 internal static class EtcdMessage

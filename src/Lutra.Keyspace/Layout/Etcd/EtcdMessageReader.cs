@@ -1,6 +1,6 @@
 using Lutra.Storage.Bytes;
 
-namespace Lutra.Keyspace.Snapshots.Etcd;
+namespace Lutra.Keyspace.Layout.Etcd;
 
 /// <summary>
 /// Reads a protobuf message of etcd's files field by field and skips unknown fields. Byte strings are slices. Invalid bytes are a <see

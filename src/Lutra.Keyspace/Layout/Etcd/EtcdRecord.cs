@@ -1,6 +1,6 @@
 using Lutra.Storage.Bytes;
 
-namespace Lutra.Keyspace.Snapshots.Etcd;
+namespace Lutra.Keyspace.Layout.Etcd;
 
 /// <summary>
 /// A version of a key in etcd's files: the revision and an <c>mvccpb.KeyValue</c>, which has only the key if the key was deleted.

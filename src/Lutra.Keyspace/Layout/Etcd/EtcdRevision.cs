@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Lutra.Keyspace.Snapshots.Etcd;
+namespace Lutra.Keyspace.Layout.Etcd;
 
 /// <summary>A revision in etcd's files, big-endian: u64 revision, '_', u64 sub-revision; a deletion has a 't' at the end.</summary>
 internal readonly record struct EtcdRevision(long Main, long Sub, bool IsTombstone)

@@ -1,4 +1,6 @@
 using Lutra.Keyspace.Alarms;
+using Lutra.Keyspace.Layout.Etcd;
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Keyspace.Snapshots.Etcd;

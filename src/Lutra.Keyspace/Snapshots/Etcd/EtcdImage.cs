@@ -1,6 +1,9 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Layout.Etcd;
+using Lutra.Keyspace.Views;
 using Lutra.Storage.Bolt;
 using Lutra.Storage.Bytes;
 

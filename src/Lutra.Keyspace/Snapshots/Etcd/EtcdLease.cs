@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using Lutra.Keyspace.Layout.Etcd;
+using Lutra.Keyspace.Reads;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Keyspace.Snapshots.Etcd;

@@ -1,5 +1,9 @@
-using Lutra.Keyspace.Alarms;
+using Lutra.Keyspace.Apply;
 using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
+using Lutra.Keyspace.Store;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Files;

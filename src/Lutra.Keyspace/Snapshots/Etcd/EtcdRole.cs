@@ -1,5 +1,8 @@
 using System.Collections.Immutable;
-using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Layout.Etcd;
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Keyspace.Snapshots.Etcd;

@@ -3,6 +3,10 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Lutra.Keyspace.Alarms;
 using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Layout.Etcd;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
 using Lutra.Storage.Bolt;
 using Lutra.Storage.Files;
 

@@ -1,5 +1,7 @@
 using System.Buffers;
 using System.Security.Cryptography;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Views;
 
 namespace Lutra.Keyspace.Snapshots.Etcd;
 

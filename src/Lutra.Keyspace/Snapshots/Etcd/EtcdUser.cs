@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using System.Text;
-using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Layout.Etcd;
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Keyspace.Snapshots.Etcd;

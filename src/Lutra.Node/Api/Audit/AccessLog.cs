@@ -3,8 +3,9 @@ using System.Runtime.ExceptionServices;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using Lutra.Abstractions.Threading;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Audit;
 
 /// <summary>
 /// Queues lines of JSON for a thread that writes them in batches. No request waits for the file: lines that do not fit into the queue, or

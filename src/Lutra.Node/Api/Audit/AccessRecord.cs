@@ -1,7 +1,9 @@
 using System.Text.Json;
 using System.Text.Unicode;
+using Lutra.Abstractions.Values;
+using Lutra.Node.Model;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Audit;
 
 /// <summary>
 /// One request of a client, as a line of the access log. The server begins and ends it, and the node adds what it was asked to do, so

@@ -1,4 +1,6 @@
-namespace Lutra.Node.Api;
+using Lutra.Abstractions;
+
+namespace Lutra.Node.Api.Audit;
 
 /// <summary>
 /// Who did what on this node. Administrative actions and refusals go to the node's log, and requests to the access log. Thread-safe.

@@ -1,6 +1,8 @@
-using Lutra.Node.Peers;
+using Lutra.Abstractions.Values;
+using Lutra.Node.Model;
+using Lutra.Node.Peers.Messages;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Audit;
 
 /// <summary>Describes callers and their actions, without secrets.</summary>
 internal static class AuditText

@@ -1,4 +1,6 @@
-namespace Lutra.Node.Api;
+using Lutra.Abstractions.Threading;
+
+namespace Lutra.Node.Api.Audit;
 
 /// <summary>
 /// Logs events that clients can cause at will: the first of each kind at once, and the number of the rest after ten seconds. Thread-safe.

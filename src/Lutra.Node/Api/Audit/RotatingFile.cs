@@ -1,6 +1,6 @@
 using Lutra.Storage.Files;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Audit;
 
 /// <summary>
 /// A log file that is renamed to NAME.1, NAME.2 and so on when it is full. It is opened for each write, so writing resumes after any

@@ -1,9 +1,12 @@
-using Lutra.Keyspace;
-using Lutra.Keyspace.Auth;
+using Lutra.Abstractions.History;
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.History;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Ranges;
+using Lutra.Keyspace.Reads;
+using Lutra.Node.Api.Results;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Calls;
 
 /// <summary>The history as one caller may see it. Pages are read in slices, on the account of its client.</summary>
 /// <param name="store">Writes the transactions of an undo or a revert, as the same caller.</param>

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
-using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Api.Audit;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Calls;
 
 /// <summary>The users and roles of the cluster, as one caller may read and change them. Reads are linearizable.</summary>
 internal sealed class CallerUsers(RequestPath path) : ILutraUsers

@@ -1,8 +1,10 @@
 using System.Runtime.CompilerServices;
 using Lutra.Node.Admission;
+using Lutra.Node.Api.Host;
+using Lutra.Node.Model.Options;
 using Lutra.Node.Watches;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Calls;
 
 /// <summary>
 /// A watch of the embedding program. It has no timeout and no other node to try, so it waits until its node can serve it, and resumes when

@@ -1,8 +1,12 @@
-using Lutra.Keyspace;
-using Lutra.Keyspace.Auth;
+using Lutra.Abstractions.Operations;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
 using Lutra.Node.Admission;
+using Lutra.Node.Api.Handlers;
+using Lutra.Node.Api.Host;
+using Lutra.Node.Api.Results;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Calls;
 
 /// <summary>Admits and executes the lease requests that depend on the keys of the lease.</summary>
 internal static class LeaseRunner

@@ -1,10 +1,13 @@
-using Lutra.Keyspace;
-using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
 using Lutra.Node.Admission;
-using Lutra.Storage.Tables;
+using Lutra.Node.Api.Host;
+using Lutra.Node.Api.Results;
+using Lutra.Node.Model;
+using Lutra.Storage.Tables.Ahead;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Calls;
 
 /// <summary>A range, put, deletion or transaction, and the connection that asks for it.</summary>
 /// <param name="Receiver">Gets the keys of a range instead of the result.</param>

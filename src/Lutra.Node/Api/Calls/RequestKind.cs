@@ -1,4 +1,6 @@
-namespace Lutra.Node.Api;
+using Lutra.Node.Api.Host;
+
+namespace Lutra.Node.Api.Calls;
 
 /// <summary>Who may make a request while authentication is enabled.</summary>
 internal enum Access

@@ -1,8 +1,12 @@
-using Lutra.Keyspace;
-using Lutra.Keyspace.Auth;
+using Lutra.Abstractions.Diagnostics;
+using Lutra.Keyspace.Model;
 using Lutra.Node.Admission;
+using Lutra.Node.Api.Audit;
+using Lutra.Node.Api.Handlers;
+using Lutra.Node.Api.Host;
+using Lutra.Node.Model;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Calls;
 
 /// <summary>
 /// The path of one caller's requests through the node: wait for the start, authorise, and measure a handler that admits and executes.

@@ -1,9 +1,9 @@
-using Lutra.Keyspace;
 using Lutra.Keyspace.Alarms;
-using Lutra.Keyspace.Auth;
-using Lutra.Node.Loop;
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Replica.Loop;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Handlers;
 
 /// <summary>Raises and clears alarms for this process.</summary>
 internal sealed class AlarmHandler(NodeLoop loop, WriteHandler writes)

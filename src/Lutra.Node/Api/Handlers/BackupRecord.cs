@@ -1,7 +1,7 @@
 using System.Globalization;
 using Lutra.Storage.Files;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Handlers;
 
 /// <summary>When the node last sent a whole backup. The file <c>backup</c> in its folder keeps the time over restarts.</summary>
 internal sealed class BackupRecord

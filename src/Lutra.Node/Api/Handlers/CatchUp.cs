@@ -1,7 +1,8 @@
-using Lutra.Node.Loop;
+using Lutra.Node.Model;
 using Lutra.Node.Platform;
+using Lutra.Node.Replica.Loop;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Handlers;
 
 /// <summary>
 /// Whether this node has caught up with its cluster since it started. Until then its tables may show an older state than before the
@@ -16,7 +17,7 @@ internal sealed class CatchUp(NodeLoop loop, ReadHandler reads, NodeClock clock,
 
     public bool IsDone => reads.WasUpToDate;
 
-    /// <inheritdoc cref="Context.ReplicaStorage.IsReplaying"/>
+    /// <inheritdoc cref="Replica.Context.ReplicaStorage.IsReplaying"/>
     public bool IsReplaying => loop.Replica is { Storage.IsReplaying: true };
 
     /// <summary>

@@ -1,7 +1,7 @@
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Handlers;
 
 /// <summary>
 /// Reads run on their callers' threads and may be the first to find corrupt data. The read is then refused, and the data replaced by that of

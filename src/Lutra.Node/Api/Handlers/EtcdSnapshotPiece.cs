@@ -1,4 +1,4 @@
-namespace Lutra.Node.Hosting;
+namespace Lutra.Node.Api.Handlers;
 
 /// <summary>A piece of a snapshot in etcd's format.</summary>
 /// <param name="Bytes">Valid until the next piece.</param>

@@ -1,10 +1,13 @@
-using Lutra.Keyspace;
-using Lutra.Keyspace.Auth;
-using Lutra.Keyspace.Following;
-using Lutra.Node.Loop;
+using Lutra.Keyspace.Apply;
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Views;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Reports;
 using Lutra.Node.Platform;
+using Lutra.Node.Replica.Loop;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Handlers;
 
 /// <summary>What changes for the requests of this process while its cluster follows another store.</summary>
 internal sealed class FollowHandler(NodeLoop loop, NodeClock clock, LutraNodeOptions options, WriteHandler writes, CorruptionGuard damage)

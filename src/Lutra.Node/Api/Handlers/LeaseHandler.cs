@@ -1,11 +1,14 @@
-using Lutra.Keyspace.Auth;
+using Lutra.Abstractions.Operations;
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Inputs;
-using Lutra.Node.Leases;
-using Lutra.Node.Loop;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Model;
+using Lutra.Node.Peers.Messages;
 using Lutra.Node.Platform;
+using Lutra.Node.Replica.Inputs;
+using Lutra.Node.Replica.Loop;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Handlers;
 
 /// <summary>Takes lease requests of this process.</summary>
 internal sealed class LeaseHandler(

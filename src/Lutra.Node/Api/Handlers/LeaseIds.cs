@@ -1,4 +1,4 @@
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Handlers;
 
 /// <summary>
 /// Draws the ids of new leases. They ascend from a random start, so leases that expire together are neighbours in the tables. The steps are

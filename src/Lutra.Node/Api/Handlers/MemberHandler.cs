@@ -1,9 +1,10 @@
-using Lutra.Node.Inputs;
-using Lutra.Node.Loop;
-using Lutra.Node.Peers;
+using Lutra.Node.Model;
+using Lutra.Node.Peers.Messages;
 using Lutra.Node.Platform;
+using Lutra.Node.Replica.Inputs;
+using Lutra.Node.Replica.Loop;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Handlers;
 
 /// <summary>Takes membership changes of this process.</summary>
 internal sealed class MemberHandler(NodeLoop loop, NodeClock clock, LutraNodeOptions options)

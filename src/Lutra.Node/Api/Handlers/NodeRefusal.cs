@@ -1,6 +1,6 @@
-using Lutra.Node.Loop;
+using Lutra.Node.Replica.Loop;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Handlers;
 
 /// <summary>Creates the exceptions for refused requests.</summary>
 internal static class NodeRefusal

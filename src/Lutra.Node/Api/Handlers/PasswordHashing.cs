@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
-using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Commands;
 using Lutra.Node.Admission;
 using Bcrypt = BCrypt.Net.BCrypt;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Handlers;
 
 /// <summary>
 /// Hashes and checks passwords, which is slow on purpose. Uses at most half of the processors, so that a flood of login attempts does not

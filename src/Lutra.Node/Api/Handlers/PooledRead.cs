@@ -1,8 +1,8 @@
 using System.Threading.Tasks.Sources;
-using Lutra.Node.Inputs;
 using Lutra.Node.Platform;
+using Lutra.Node.Replica.Inputs;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Handlers;
 
 /// <summary>
 /// A linearizable read that a caller awaits, with a reusable task source. Completes when a view pinned from then on is new enough.

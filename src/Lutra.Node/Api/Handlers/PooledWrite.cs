@@ -1,9 +1,9 @@
 using System.Threading.Tasks.Sources;
-using Lutra.Keyspace;
-using Lutra.Node.Inputs;
+using Lutra.Keyspace.Model;
 using Lutra.Node.Platform;
+using Lutra.Node.Replica.Inputs;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Handlers;
 
 /// <summary>A write that a caller awaits. The object is its own task source and returns to the pool after the result was read.</summary>
 internal sealed class PooledWrite(WriteHandler door) : ClientWrite, IValueTaskSource<OperationResult>, ICompletion

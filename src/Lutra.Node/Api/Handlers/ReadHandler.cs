@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
 using Lutra.Node.Admission;
-using Lutra.Node.Loop;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Reports;
 using Lutra.Node.Platform;
+using Lutra.Node.Replica.Loop;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Handlers;
 
 /// <summary>
 /// Takes linearizable reads of this process and waits for their read index. The reading itself happens on the caller's thread.

@@ -1,9 +1,10 @@
 using System.Globalization;
-using Lutra.Keyspace;
 using Lutra.Keyspace.Snapshots.Etcd;
+using Lutra.Keyspace.Views;
+using Lutra.Node.Model;
 using Lutra.Storage.Files;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Handlers;
 
 /// <summary>
 /// The etcd snapshots in which a follower saves its copy before it discards it, because the source has lost some of its revisions. Only

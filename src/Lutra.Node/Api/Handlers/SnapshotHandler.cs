@@ -1,13 +1,12 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
-using Lutra.Keyspace;
 using Lutra.Keyspace.Snapshots;
 using Lutra.Keyspace.Snapshots.Etcd;
+using Lutra.Keyspace.Views;
 using Lutra.Node.Admission;
-using Lutra.Node.Hosting;
-using Lutra.Node.Loop;
+using Lutra.Node.Replica.Loop;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Handlers;
 
 /// <summary>
 /// Streams snapshots of the running store. Each reads a pinned state at the speed of its receiver and holds one piece in memory.

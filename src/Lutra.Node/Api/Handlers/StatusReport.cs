@@ -1,9 +1,10 @@
-using Lutra.Node.Loop;
-using Lutra.Node.Repair;
-using Lutra.Node.Replication;
+using Lutra.Node.Model;
+using Lutra.Node.Replica.Loop;
+using Lutra.Node.Replica.Repair;
+using Lutra.Node.Replica.Replication;
 using Lutra.Raft;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Handlers;
 
 /// <summary>Builds the status and the member list; called by the loop.</summary>
 internal static class StatusReport
@@ -58,13 +59,13 @@ internal static class StatusReport
             Attributes = member.Attributes,
         })]);
 
-    private static IEnumerable<string> UnreachableVoters(NodeLoop loop, Replica replica) => replica.Raft.Configuration.Members
+    private static IEnumerable<string> UnreachableVoters(NodeLoop loop, RunningReplica replica) => replica.Raft.Configuration.Members
         .Where(member => member.Role != MemberRole.Learner && member.Node is { } node && node != replica.Raft.Id && !loop.Peers.TrafficOf(node).IsConnected)
         .Select(member => $"Voter {member.Label} at {member.PeerAddress} is unreachable.");
 
     private static string RepairText(TableRepair repair) => $"{repair.Damage}. {repair.Progress}";
 
-    private static string HealthOf(Replica replica) =>
+    private static string HealthOf(RunningReplica replica) =>
         replica.Replication.Disk.IsStalled ? "the disk of the log does not respond"
         : replica.Raft.Leader is null ? "no leader is known"
         : (replica.Tables.Damage ?? replica.Log.Damage) is { } damage ? damage.Message

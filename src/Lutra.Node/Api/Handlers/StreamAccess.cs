@@ -1,7 +1,9 @@
-using Lutra.Keyspace;
+using Lutra.Abstractions.Threading;
 using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Model;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Handlers;
 
 /// <summary>
 /// Whether the caller of a stream still has access. A stream ends with its permission, or when its password or issuer changes. It

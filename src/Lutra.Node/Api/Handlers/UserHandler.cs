@@ -1,11 +1,13 @@
 using System.Security.Cryptography;
-using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Store;
 using Lutra.Node.Admission;
-using Lutra.Node.Apply;
-using Lutra.Node.Loop;
+using Lutra.Node.Replica.Apply;
+using Lutra.Node.Replica.Loop;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Handlers;
 
 /// <summary>Takes changes of users and roles, and checks passwords and tokens.</summary>
 internal sealed class UserHandler(NodeLoop loop, LutraNodeOptions options, WriteHandler writes, ReadHandler reads)

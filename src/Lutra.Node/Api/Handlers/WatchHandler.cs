@@ -1,11 +1,11 @@
 using System.Runtime.CompilerServices;
 using Lutra.Keyspace.Commands;
 using Lutra.Node.Admission;
-using Lutra.Node.Loop;
 using Lutra.Node.Platform;
+using Lutra.Node.Replica.Loop;
 using Lutra.Node.Watches;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Handlers;
 
 /// <summary>Starts watches of this process and lets their readers wait.</summary>
 internal sealed class WatchHandler(NodeLoop loop, ReadHandler reads, CorruptionGuard damage)

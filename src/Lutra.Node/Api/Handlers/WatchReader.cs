@@ -1,7 +1,7 @@
 using Lutra.Node.Admission;
 using Lutra.Node.Watches;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Handlers;
 
 /// <summary>
 /// Takes the batches of a watch for a client. Queued batches are charged already. Those that must be read from the tables wait for memory

@@ -1,13 +1,16 @@
 using System.Collections.Concurrent;
-using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
 using Lutra.Node.Admission;
-using Lutra.Node.Inputs;
-using Lutra.Node.Loop;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Reports;
 using Lutra.Node.Platform;
+using Lutra.Node.Replica.Inputs;
+using Lutra.Node.Replica.Loop;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Handlers;
 
 /// <summary>
 /// Takes writes of this process: checks, counts and encodes them, posts them to the loop, and completes them on the thread pool.

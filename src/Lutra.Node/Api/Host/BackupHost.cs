@@ -1,9 +1,15 @@
 using System.Diagnostics;
 using Lutra.Node.Backup;
-using Lutra.Node.Loop;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Backup.Reading;
+using Lutra.Node.Backup.Tools;
+using Lutra.Node.Backup.Writing;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Reports;
 using Lutra.Node.Platform;
+using Lutra.Node.Replica.Loop;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Host;
 
 /// <summary>
 /// Runs a node's <see cref="ContinuousBackup"/> on two threads of its own. They may hang in a dead network file system, so the node never

@@ -1,4 +1,7 @@
-namespace Lutra.Node.Api;
+using Lutra.Abstractions.Threading;
+using Lutra.Abstractions.Values;
+
+namespace Lutra.Node.Api.Host;
 
 /// <summary>
 /// Passes log lines to the application in order, on a thread of its own, so that a sink that blocks or throws harms only the log.

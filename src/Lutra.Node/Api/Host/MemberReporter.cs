@@ -1,9 +1,12 @@
 using Lutra.Node.Admission;
-using Lutra.Node.Platform;
+using Lutra.Node.Api.Handlers;
+using Lutra.Node.Api.Reports;
+using Lutra.Node.Model.Reports;
+using Lutra.Node.Platform.Network;
 using Lutra.Storage.Files;
 using Lutra.Tls;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Host;
 
 /// <summary>Writes the node's <see cref="MemberReport"/>, with or without a server. Outlives restarts of the host. Thread-safe.</summary>
 internal sealed class MemberReporter(LutraNodeOptions options, ClientAccounts clients)

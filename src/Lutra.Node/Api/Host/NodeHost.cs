@@ -1,17 +1,28 @@
 using System.Diagnostics.CodeAnalysis;
-using Lutra.Keyspace;
-using Lutra.Node.Backup;
-using Lutra.Node.Context;
-using Lutra.Node.Identity;
-using Lutra.Node.Loop;
-using Lutra.Node.Maintenance;
-using Lutra.Node.Peers;
+using Lutra.Abstractions.Threading;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Store;
+using Lutra.Keyspace.Views;
+using Lutra.Node.Api.Handlers;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Formation.Identity;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Model.Reports;
+using Lutra.Node.Peers.Messages;
 using Lutra.Node.Platform;
+using Lutra.Node.Platform.Network;
+using Lutra.Node.Replica.Context;
+using Lutra.Node.Replica.Loop;
+using Lutra.Node.Replica.Maintenance;
+using Lutra.Node.Replica.Maintenance.Quotas;
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Ahead;
+using Lutra.Storage.Tables.Reading;
 using Lutra.Tls;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Host;
 
 /// <summary>Runs one node in a real process: its threads, clock, sockets and folder.</summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "StopAsync and a failure release it.")]
@@ -186,7 +197,7 @@ internal sealed class NodeHost
     public TimeSpan TimeWithoutLeader =>
         Standing is { LeaderMember: 0 } leaderless ? TimeSpan.FromMilliseconds(clock.NowMillis - leaderless.LeaderlessSinceMillis) : TimeSpan.Zero;
 
-    /// <inheritdoc cref="State.MemberLags.ApplyDelay"/>
+    /// <inheritdoc cref="Node.Replica.State.MemberLags.ApplyDelay"/>
     public TimeSpan ApplyDelay => loop.Replica?.State.ApplyDelay ?? TimeSpan.Zero;
 
     public Revision Revision => loop.Replica?.Keyspace.Revision ?? default;

@@ -1,10 +1,13 @@
-using Lutra.Node.Platform;
 using System.Collections.Immutable;
+using Lutra.Abstractions.Values;
 using Lutra.Keyspace.Auth;
-using Lutra.Node.Context;
-using Lutra.Node.Loop;
+using Lutra.Node.Api.Audit;
+using Lutra.Node.Model.Reports;
+using Lutra.Node.Platform;
+using Lutra.Node.Replica.Context;
+using Lutra.Node.Replica.Loop;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Host;
 
 /// <summary>Starts and stops the <see cref="NodeHost"/> of a node, and replaces it when the node must reopen its directory.</summary>
 internal sealed class NodeLifecycle

@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using Lutra.Storage.Files;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Host;
 
 /// <summary>The state of one node as instruments of the meter "Lutra.Node", for programs that embed it.</summary>
 internal sealed class NodeMeter : IDisposable

@@ -1,10 +1,12 @@
 using System.Collections.Immutable;
-using Lutra.Keyspace;
-using Lutra.Node.Loop;
-using Lutra.Node.Replication;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Model.Reports;
+using Lutra.Node.Replica.Loop;
+using Lutra.Node.Replica.Replication;
 using Lutra.Raft;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Host;
 
 /// <summary>Collects the metrics of a node.</summary>
 internal static class NodeReporter
@@ -88,7 +90,7 @@ internal static class NodeReporter
     private static OperationCounts Counts(KeyspaceMeasures done) => new(
         done.Puts.Value, done.Deletes.Value, done.Ranges.Value, done.Transactions.Value, done.LeasesGranted.Value, done.LeasesRevoked.Value);
 
-    private static StateReport State(Replica replica)
+    private static StateReport State(RunningReplica replica)
     {
         var keyspace = replica.Keyspace;
         var (keys, leases) = keyspace.Counts;

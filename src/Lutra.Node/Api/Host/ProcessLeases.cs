@@ -1,8 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
-using Lutra.Node.Identity;
+using Lutra.Abstractions.Coordination;
+using Lutra.Node.Formation.Identity;
 using Lutra.Node.Platform;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Host;
 
 /// <summary>
 /// The leases behind the locks and elections of the embedding program. Their ids name the node and its start, so the next process on the

@@ -1,8 +1,12 @@
-using Lutra.Node.Loop;
-using Lutra.Node.Peers;
+using Lutra.Node.Api.Handlers;
+using Lutra.Node.Api.Reports;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Reports;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Loop;
 using Lutra.Raft;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Host;
 
 /// <summary>
 /// Exchanges <see cref="MemberReport"/>s over the peer connections, which exist with every TLS layout and need no credentials.

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Lutra.Node.Platform;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Host;
 
 /// <summary>How far a node must have started to serve a call.</summary>
 internal enum StartupStage

@@ -1,4 +1,6 @@
-namespace Lutra.Node.Api;
+using Lutra.Abstractions.Threading;
+
+namespace Lutra.Node.Api.Host;
 
 /// <summary>
 /// The clock of an in-memory node's leases, which follows a test's <see cref="TimeProvider"/>. A fake clock runs its timers while it is

@@ -1,4 +1,4 @@
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Reports;
 
 /// <summary>What a client has asked of a node in the last minute, and what it holds now. Part of a <see cref="MemberReport"/>.</summary>
 /// <param name="Address">That of its connection, or only the host if there were several.</param>

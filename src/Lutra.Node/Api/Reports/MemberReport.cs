@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
+using Lutra.Node.Model.Reports;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Reports;
 
 /// <summary>
 /// What a member reports of itself to <c>lutra doctor</c>, <c>lutra top</c> and the console. Other releases read and write it as JSON, so a
@@ -248,7 +249,7 @@ internal sealed record MemberReport
     /// <summary>Null unless the cluster follows another store or has taken over from one.</summary>
     public FollowReport? Following { get; set; }
 
-    /// <summary>The files of <see cref="Api.SavedCopies"/>, with their directory only for root. Null if there are none.</summary>
+    /// <summary>The files of <see cref="Handlers.SavedCopies"/>, with their directory only for root. Null if there are none.</summary>
     public string[]? SavedCopies { get; set; }
 
     /// <summary>The node has no cluster yet, or has not opened its data.</summary>

@@ -2,7 +2,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Reports;
 
 /// <summary>A <see cref="MemberReport"/> as JSON: names in snake case, durations in milliseconds, times in Unix milliseconds.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
+using Lutra.Node.Model.Reports;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Reports;
 
 /// <summary>Another member, as the reporting one sees it.</summary>
 internal sealed record ReportedPeer

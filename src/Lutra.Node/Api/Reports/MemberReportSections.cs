@@ -1,10 +1,13 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using Lutra.Abstractions;
+using Lutra.Abstractions.Values;
+using Lutra.Node.Model.Reports;
 using Lutra.Raft;
 using Lutra.Tls;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Reports;
 
 /// <summary>Fills the sections of a <see cref="MemberReport"/>. Only root gets paths, clients' addresses and messages with them.</summary>
 internal static class MemberReportSections

@@ -1,4 +1,4 @@
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Reports;
 
 /// <summary>An issuer whose keys a member cannot refresh.</summary>
 /// <param name="Keys">How many keys the member knows.</param>

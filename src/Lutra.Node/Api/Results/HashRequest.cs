@@ -1,8 +1,11 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Reads;
+using Lutra.Keyspace.Views;
 using Lutra.Node.Admission;
+using Lutra.Node.Api.Handlers;
+using Lutra.Node.Api.Host;
 using Lutra.Storage.Scheduling;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Results;
 
 /// <summary>One request for the hash of all revisions. It holds the history, and pins a view only during a slice.</summary>
 internal sealed class HashRequest : IDisposable

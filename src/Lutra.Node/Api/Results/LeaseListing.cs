@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
-using Lutra.Keyspace;
-using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Ranges;
+using Lutra.Keyspace.Reads;
 using Lutra.Node.Admission;
+using Lutra.Node.Api.Host;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Results;
 
 /// <summary>Reads lists of leases or of their keys in slices, on the account of one client.</summary>
 internal sealed class LeaseListing(NodeHost host, Caller caller, ClientAccount client)

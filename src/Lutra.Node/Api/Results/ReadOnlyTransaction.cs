@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
-using Lutra.Keyspace;
+using Lutra.Keyspace.Ranges;
+using Lutra.Keyspace.Reads;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Results;
 
 /// <summary>Runs a transaction without writes as a linearizable read, so that it costs neither a log entry nor time of the applier.</summary>
 /// <param name="state">Opens the ranges, all at one revision.</param>

@@ -1,9 +1,13 @@
 using System.Collections.Immutable;
-using Lutra.Keyspace;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Ranges;
+using Lutra.Keyspace.Reads;
 using Lutra.Node.Admission;
-using Lutra.Storage.Tables;
+using Lutra.Node.Api.Handlers;
+using Lutra.Storage.Tables.Ahead;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Results;
 
 /// <summary>
 /// The result of one request, whose keys (<see cref="DeferredKeys"/>) are read in slices on the account of its client. Every API reads keys

@@ -1,4 +1,4 @@
-namespace Lutra;
+namespace Lutra.Node.Api.Results;
 
 /// <summary>The hash of a node's versions of keys.</summary>
 /// <param name="Revision">The store's revision at the time of reading.</param>

@@ -1,8 +1,11 @@
-using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
+using Lutra.Keyspace.Views;
 using Lutra.Node.Admission;
+using Lutra.Node.Api.Host;
 
-namespace Lutra.Node.Api;
+namespace Lutra.Node.Api.Results;
 
 /// <summary>Measures the keys that a caller may read, on this node's copy.</summary>
 internal static class UsageRequest

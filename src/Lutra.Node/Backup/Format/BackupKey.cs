@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Format;
 
 /// <summary>The AES-256 key that is derived from a key file.</summary>
 internal sealed class BackupKey

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Format;
 
 /// <summary>A moment in the life of a cluster.</summary>
 /// <param name="Index">The last log entry up to this moment.</param>

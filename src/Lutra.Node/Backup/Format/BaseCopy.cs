@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Format;
 
 /// <summary>
 /// What the name of a base copy's manifest says. The copy is the whole state at <see cref="Point"/>, with history, because later entries may

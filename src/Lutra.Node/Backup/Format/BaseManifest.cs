@@ -1,7 +1,7 @@
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Format;
 
 /// <summary>The content of a manifest: u128 cluster id, varint term of the last entry, varint count of table entries, u128 hash of the state.</summary>
 internal readonly record struct BaseManifest(ClusterId Cluster, Term Term, long Entries, UInt128 Hash)

@@ -1,4 +1,4 @@
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Format;
 
 /// <summary>
 /// An empty object whose name records that a cluster has started empty although the destination had a timeline with data. It lies outside

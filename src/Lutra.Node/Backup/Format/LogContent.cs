@@ -1,9 +1,9 @@
-using Lutra.Keyspace;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Views;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Format;
 
 /// <summary>
 /// The content of a <see cref="LogObject"/>: u128 hash of the entry before it, for each entry varint term, u8 kind and bytes payload, then

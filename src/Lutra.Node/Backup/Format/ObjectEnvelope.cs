@@ -3,7 +3,7 @@ using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Format;
 
 /// <summary>
 /// What surrounds the content of every object: 8 bytes "LutraBak", u32 version, u32 length of the content, the content in Brotli, and a

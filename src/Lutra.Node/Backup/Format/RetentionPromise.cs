@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Format;
 
 /// <summary>
 /// What the name of an empty object says about the points that a timeline should have. Without it, the loss of the oldest base copy and its

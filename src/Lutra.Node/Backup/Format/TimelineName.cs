@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Format;
 
 /// <summary>Names one history of one cluster under one key. Each has its own directory in the destination.</summary>
 /// <param name="Cluster">The low half of the cluster id.</param>

@@ -1,7 +1,8 @@
-using Lutra.Keyspace;
 using Lutra.Keyspace.History;
+using Lutra.Keyspace.Reads;
+using Lutra.Node.Backup.Format;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Reading;
 
 /// <summary>
 /// The history that a backup has recorded, with times and users, rebuilt in temporary files. The compactions in its log discard nothing,

@@ -1,13 +1,16 @@
 using System.Security.Cryptography;
-using Lutra.Keyspace;
+using Lutra.Keyspace.Layout;
 using Lutra.Keyspace.Snapshots.Etcd;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Backup.Restore;
 using Lutra.Node.Formation;
-using Lutra.Node.Identity;
+using Lutra.Node.Formation.Identity;
+using Lutra.Node.Model;
 using Lutra.Node.Restore;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Files;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Reading;
 
 /// <summary>Makes a node of a new cluster, a list of keys or a snapshot, from a replayed state.</summary>
 internal static class BackupRestore

@@ -1,11 +1,13 @@
-using Lutra.Keyspace;
-using Lutra.Node.Restore;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Store;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Backup.Restore;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Reading;
 
 /// <summary>What a replay needs besides the backup.</summary>
 /// <param name="EmptyDirectory">Returns the directory with this name for temporary files, emptied.</param>

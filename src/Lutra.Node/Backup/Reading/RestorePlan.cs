@@ -1,7 +1,8 @@
 using Lutra.Keyspace.History;
+using Lutra.Node.Backup.Format;
 using Lutra.Raft;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Reading;
 
 /// <summary>How to get to a point: import a base copy, and replay the log after it.</summary>
 /// <param name="Bases">The copies that lead there, newest first.</param>

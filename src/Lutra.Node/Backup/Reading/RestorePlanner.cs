@@ -1,4 +1,7 @@
-namespace Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Model.Options;
+
+namespace Lutra.Node.Backup.Reading;
 
 /// <summary>Finds the timeline and the objects for a request. Where more than one could be meant, it asks instead of guessing.</summary>
 internal static class RestorePlanner

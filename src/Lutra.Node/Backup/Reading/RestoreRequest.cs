@@ -1,4 +1,7 @@
-namespace Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Model.Options;
+
+namespace Lutra.Node.Backup.Reading;
 
 /// <summary>Which point to restore: by at most one of time, revision and log index, otherwise the newest.</summary>
 internal sealed record RestoreRequest

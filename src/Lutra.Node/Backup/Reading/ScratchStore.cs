@@ -1,10 +1,10 @@
-using Lutra.Keyspace;
-using Lutra.Node.Restore;
+using Lutra.Keyspace.Store;
+using Lutra.Node.Backup.Restore;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Reading;
 
 /// <summary>
 /// A keyspace to which log entries are applied offline, in bounded memory. There is no clock, so no lease expires unless the log says so, and

@@ -1,4 +1,6 @@
-namespace Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
+
+namespace Lutra.Node.Backup.Reading;
 
 /// <summary>
 /// Finds the two neighbouring objects between whose ends the log passes a time. A leader with a wrong clock makes it pass that time more

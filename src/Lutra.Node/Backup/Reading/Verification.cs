@@ -1,6 +1,8 @@
-using Lutra.Node.Restore;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Backup.Restore;
+using Lutra.Node.Model.Reports;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Reading;
 
 /// <summary>
 /// Checks a timeline: reads every object, replays the log between the two newest base copies and compares the result with the hash that the

@@ -1,11 +1,11 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 
-namespace Lutra.Node.Restore;
+namespace Lutra.Node.Backup.Restore;
 
 /// <summary>
 /// Computes a number that identifies a restored state, never 0. It is equal if the file and the options that affect the state are equal
-/// (<see cref="Identity.NodeIdentity.BaseState"/>).
+/// (<see cref="Formation.Identity.NodeIdentity.BaseState"/>).
 /// </summary>
 internal static class BaseStateName
 {

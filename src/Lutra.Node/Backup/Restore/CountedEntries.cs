@@ -1,6 +1,6 @@
 using Lutra.Keyspace.Snapshots;
 
-namespace Lutra.Node.Restore;
+namespace Lutra.Node.Backup.Restore;
 
 /// <summary>Passes entries on and reports progress from 0 to 1.</summary>
 /// <param name="count">The total number of entries.</param>

@@ -1,11 +1,14 @@
-using Lutra.Keyspace;
 using Lutra.Keyspace.Snapshots.Etcd;
+using Lutra.Keyspace.Store;
 using Lutra.Node.Formation;
-using Lutra.Node.Identity;
+using Lutra.Node.Formation.Identity;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Restore;
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Node.Restore;
+namespace Lutra.Node.Backup.Restore;
 
 /// <summary>
 /// Restores an etcd snapshot into the folder of a new node. Its records are ordered by revision; the node's own tables sort them by key, so

@@ -1,6 +1,6 @@
 using Lutra.Storage.Scheduling;
 
-namespace Lutra.Node.Restore;
+namespace Lutra.Node.Backup.Restore;
 
 /// <summary>Runs stages on the caller's thread, for tools that may block.</summary>
 internal sealed class InlineScheduler : IScheduler

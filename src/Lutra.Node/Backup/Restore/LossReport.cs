@@ -1,6 +1,6 @@
 using Lutra.Raft;
 
-namespace Lutra.Node.Restore;
+namespace Lutra.Node.Backup.Restore;
 
 /// <summary>What a cluster recovered from the best folder may lack, according to that folder's configuration.</summary>
 /// <param name="Voters">The number of voters of the lost cluster.</param>
@@ -18,7 +18,7 @@ internal sealed record LossReport(
         var configuration = best.Configuration;
         var here = survivors.Where(survivor => !survivor.IsRefusedCopy).Select(survivor => survivor.Identity.Node).ToHashSet();
         var voters = configuration.Members.Where(member => member is { Role: not MemberRole.Learner, Node: not null })
-            .OrderBy(member => Node.Label.TryParse(member.Label, out _)).ToArray();
+            .OrderBy(member => Model.Label.TryParse(member.Label, out _)).ToArray();
         string[] Labels(bool present) => [.. voters.Where(member => here.Contains(member.Node!.Value) == present).Select(member => member.Label)];
 
         // During a joint configuration both halves need a majority, so a write is lost only if both may have lost it.

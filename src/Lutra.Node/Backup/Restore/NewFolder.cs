@@ -1,8 +1,9 @@
 using Lutra.Keyspace.Snapshots;
-using Lutra.Node.Identity;
+using Lutra.Node.Formation.Identity;
+using Lutra.Node.Model.Options;
 using Lutra.Storage.Files;
 
-namespace Lutra.Node.Restore;
+namespace Lutra.Node.Backup.Restore;
 
 /// <summary>
 /// Creates a node's folder from a restored state. The identity is written last and a node only starts with one, so a crash leaves a folder

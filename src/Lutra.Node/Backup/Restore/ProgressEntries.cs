@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Lutra.Keyspace.Snapshots;
 
-namespace Lutra.Node.Restore;
+namespace Lutra.Node.Backup.Restore;
 
 /// <summary>Passes the entries of a file on and reports progress from 0 to 1.</summary>
 /// <param name="sha256">The hash from an earlier pass over the file; empty in the first pass.</param>

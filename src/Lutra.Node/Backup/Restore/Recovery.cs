@@ -1,13 +1,14 @@
 using System.Buffers.Binary;
-using Lutra.Keyspace;
+using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Snapshots;
 using Lutra.Node.Formation;
-using Lutra.Node.Identity;
-using Lutra.Node.Peers;
+using Lutra.Node.Formation.Identity;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Restore;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 
-namespace Lutra.Node.Restore;
+namespace Lutra.Node.Backup.Restore;
 
 /// <summary>
 /// Recovers from the permanent loss of a majority: inspects the remaining folders and creates a new cluster of one node from the most

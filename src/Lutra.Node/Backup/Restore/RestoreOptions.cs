@@ -1,4 +1,6 @@
-namespace Lutra.Node.Restore;
+using Lutra.Node.Model.Options;
+
+namespace Lutra.Node.Backup.Restore;
 
 /// <summary>Settings for restoring a node.</summary>
 internal sealed record RestoreOptions
@@ -31,7 +33,7 @@ internal sealed record RestoreOptions
         string?[] errors =
         [
             Directory.Length == 0 ? $"{Names[OptionTable.Dir]} is empty, but must name a directory." : null,
-            Node.Label.TryParse(Label, out var fault) is null ? $"{Names[OptionTable.Id]} is '{Label}', but {fault}." : null,
+            Model.Label.TryParse(Label, out var fault) is null ? $"{Names[OptionTable.Id]} is '{Label}', but {fault}." : null,
             OptionTable.Cluster.ErrorOf(ClusterName, Names),
             RevisionJump is { } jump ? OptionTable.RevisionJump.ErrorOf(jump, Names) : null,
         ];

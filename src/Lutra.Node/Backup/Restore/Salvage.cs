@@ -1,15 +1,17 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Apply;
 using Lutra.Keyspace.Snapshots;
+using Lutra.Keyspace.Store;
 using Lutra.Node.Formation;
-using Lutra.Node.Identity;
-using Lutra.Node.Peers;
+using Lutra.Node.Formation.Identity;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 using Lutra.Storage.Log;
 using Lutra.Storage.Log.Recovery;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Manifests;
 
-namespace Lutra.Node.Restore;
+namespace Lutra.Node.Backup.Restore;
 
 /// <summary>
 /// The newest state that a damaged folder still has. Replaying the log ends before the first entry that is damaged or whose effect

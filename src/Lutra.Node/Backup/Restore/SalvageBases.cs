@@ -1,11 +1,14 @@
-using Lutra.Keyspace;
-using Lutra.Node.Repair;
+using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Store;
+using Lutra.Node.Replica.Repair;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 using Lutra.Storage.Log.Recovery;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Manifests;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Node.Restore;
+namespace Lutra.Node.Backup.Restore;
 
 /// <summary>
 /// The states in a damaged folder on which its log can be replayed. Without its newest runs, a store is in an earlier state. That is all

@@ -1,6 +1,10 @@
+using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Snapshots;
+using Lutra.Node.Backup.Restore;
 using Lutra.Node.Formation;
-using Lutra.Node.Identity;
+using Lutra.Node.Formation.Identity;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 using Lutra.Storage.Files;
 
 namespace Lutra.Node.Restore;

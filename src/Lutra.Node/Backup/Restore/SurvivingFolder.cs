@@ -1,6 +1,6 @@
 using Lutra.Raft;
 
-namespace Lutra.Node.Restore;
+namespace Lutra.Node.Backup.Restore;
 
 /// <summary>A folder of a lost cluster.</summary>
 /// <param name="Fault">Why it cannot be used, or null.</param>
@@ -63,6 +63,6 @@ internal sealed record SurvivingFolder(string Folder, string? Fault)
     private static string[] LabelsOf(Configuration configuration) =>
     [
         .. configuration.Members.Where(member => member.Label.Length > 0)
-            .OrderBy(member => Lutra.Node.Label.Parse(member.Label)).Select(member => member.Label),
+            .OrderBy(member => Model.Label.Parse(member.Label)).Select(member => member.Label),
     ];
 }

@@ -1,15 +1,17 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Snapshots;
-using Lutra.Node.Context;
+using Lutra.Keyspace.Store;
+using Lutra.Keyspace.Views;
 using Lutra.Node.Formation;
-using Lutra.Node.Identity;
-using Lutra.Node.Repair;
+using Lutra.Node.Formation.Identity;
+using Lutra.Node.Replica.Context;
+using Lutra.Node.Replica.Repair;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 using Lutra.Storage.Log;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Node.Restore;
+namespace Lutra.Node.Backup.Restore;
 
 /// <summary>
 /// A node's folder, opened while no node runs on it: its tables with the whole log applied in memory. Locks the folder. Changes only what

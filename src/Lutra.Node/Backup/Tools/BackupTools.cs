@@ -1,8 +1,14 @@
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Backup.Reading;
+using Lutra.Node.Backup.Restore;
+using Lutra.Node.Backup.Writing;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 using Lutra.Node.Platform;
 using Lutra.Node.Restore;
 using Lutra.Storage.Files;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Tools;
 
 /// <summary>Works on a backup without a cluster: the destination and the key are all that it needs. Blocks.</summary>
 internal sealed class BackupTools(IBackupDestination destination, string? keyFile, CancellationToken cancellationToken)

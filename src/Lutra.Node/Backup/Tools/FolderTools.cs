@@ -1,13 +1,15 @@
 using Lutra.Keyspace.Snapshots.Etcd;
+using Lutra.Node.Backup.Restore;
 using Lutra.Node.Formation;
-using Lutra.Node.Identity;
+using Lutra.Node.Formation.Identity;
+using Lutra.Node.Model;
 using Lutra.Node.Platform;
-using Lutra.Node.Repair;
+using Lutra.Node.Replica.Repair;
 using Lutra.Node.Restore;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 
-namespace Lutra.Node.Hosting;
+namespace Lutra.Node.Backup.Tools;
 
 /// <summary>Works on data folders while no node runs on them.</summary>
 internal static class FolderTools

@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Lutra.Storage.Files;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Tools;
 
 /// <summary>
 /// Keeps the objects that a restore downloads in a directory, as they are stored, so that it resumes after an interruption. A file has the

@@ -1,4 +1,7 @@
-namespace Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Backup.Writing;
+
+namespace Lutra.Node.Backup.Tools;
 
 /// <summary>Applies a retention to a timeline without its cluster, which may be running.</summary>
 internal static class Pruning

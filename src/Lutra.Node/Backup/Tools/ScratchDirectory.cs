@@ -1,6 +1,7 @@
+using Lutra.Node.Backup.Reading;
 using Lutra.Storage.Files;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Tools;
 
 /// <summary>The temporary files of a replay. Locked while in use; what a killed process left is deleted by the next use.</summary>
 internal sealed class ScratchDirectory : IDisposable

@@ -1,4 +1,4 @@
-namespace Lutra.Node.Hosting;
+namespace Lutra.Node.Backup.Tools;
 
 /// <summary>A node that a data folder contains.</summary>
 /// <param name="Label">The node's id, which is the name of its folder.</param>
@@ -13,6 +13,6 @@ internal sealed record StoredNode(string Label, string? ClusterName, bool HasClu
     /// <summary>It was restored or recovered and has not run since, so it has no log yet.</summary>
     internal bool AwaitsFirstStart { get; init; }
 
-    /// <inheritdoc cref="Identity.NodeIdentity.AwaitsClusterName"/>
+    /// <inheritdoc cref="Formation.Identity.NodeIdentity.AwaitsClusterName"/>
     internal bool AwaitsClusterName { get; init; }
 }

@@ -1,4 +1,10 @@
-namespace Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Backup.Tools;
+using Lutra.Node.Backup.Writing.Plans;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Reports;
+
+namespace Lutra.Node.Backup.Writing;
 
 /// <summary>
 /// Keeps the timeline restorable while this node writes it: surveys it, writes base copies, merges the log and deletes what has expired.

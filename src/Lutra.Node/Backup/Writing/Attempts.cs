@@ -1,4 +1,4 @@
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Writing;
 
 /// <summary>Runs one kind of work, and logs when it begins and ceases to fail.</summary>
 /// <param name="pauseMillisMax">After a failure it pauses for as long as it has been failing, up to this.</param>

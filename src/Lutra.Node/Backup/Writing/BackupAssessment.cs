@@ -1,4 +1,8 @@
-namespace Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Backup.Writing.Plans;
+using Lutra.Node.Model.Reports;
+
+namespace Lutra.Node.Backup.Writing;
 
 /// <summary>What a node can claim about the backup: what it has seen in the destination, against what the cluster had before.</summary>
 /// <param name="known">Null unless this node writes the backup.</param>

@@ -1,15 +1,17 @@
-using Lutra.Node.Agreement;
-using Lutra.Node.Loop;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Model;
+using Lutra.Node.Replica.Agreement;
+using Lutra.Node.Replica.Loop;
 using Lutra.Raft;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Writing;
 
 /// <summary>What the writers of a backup need from their node.</summary>
 /// <param name="CatchUp">
 /// Blocks until the node has applied everything that was committed before the call. Throws <see cref="LutraException"/> without a majority.
 /// </param>
 internal sealed record BackupContext(
-    Replica Replica, LutraNodeOptions Options, NodeClock Clock, Action CatchUp, Action<NodeEvent> Log, CancellationToken Stopping)
+    RunningReplica Replica, LutraNodeOptions Options, NodeClock Clock, Action CatchUp, Action<NodeEvent> Log, CancellationToken Stopping)
 {
     public BackupOptions Backup => Options.Backup!;
 

@@ -1,8 +1,9 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Views;
+using Lutra.Node.Backup.Format;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Writing;
 
 /// <summary>
 /// Writes one base copy from a pinned view, so that its position and its data agree, and reads it back. A request that fails can be

@@ -1,4 +1,8 @@
-namespace Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Backup.Reading;
+using Lutra.Node.Model.Reports;
+
+namespace Lutra.Node.Backup.Writing;
 
 /// <summary>
 /// A node's part in the backup of its cluster (docs/design/decisions/backup.md). <see cref="ShipLog"/> and <see cref="Maintain"/> are each

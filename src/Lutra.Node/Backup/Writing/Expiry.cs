@@ -1,4 +1,6 @@
-namespace Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
+
+namespace Lutra.Node.Backup.Writing;
 
 /// <summary>What no point within the retention needs. The leader and <c>lutra backup prune</c> both delete by it.</summary>
 internal sealed class Expiry

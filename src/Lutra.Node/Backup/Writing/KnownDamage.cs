@@ -1,4 +1,6 @@
-namespace Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
+
+namespace Lutra.Node.Backup.Writing;
 
 /// <summary>The objects that this node has found corrupt, which their names do not show. One thread only.</summary>
 internal sealed class KnownDamage(BackupContext context)

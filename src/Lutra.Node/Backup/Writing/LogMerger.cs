@@ -1,7 +1,10 @@
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Writing;
 
 /// <summary>
 /// Replaces small log objects with one that has all their entries. That is an ordinary log object, and readers accept overlaps, so the log

@@ -1,6 +1,8 @@
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Backup.Writing.Plans;
 using Lutra.Raft;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Writing;
 
 /// <summary>
 /// Uploads the committed log while this node is the writer. Other nodes only look how far it has come, and retain the rest of their logs in

@@ -1,6 +1,9 @@
-using Lutra.Node.Agreement;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Backup.Writing.Plans;
+using Lutra.Node.Model;
+using Lutra.Node.Replica.Agreement;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Writing;
 
 /// <summary>Compares the log in the destination with this node's, and carries out the <see cref="ResumePlan"/>. One thread only.</summary>
 internal sealed class LogTakeover(BackupContext context, Archive archive, UploadedLog log, ShippingSchedule schedule)

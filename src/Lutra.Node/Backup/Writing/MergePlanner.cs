@@ -1,4 +1,6 @@
-namespace Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
+
+namespace Lutra.Node.Backup.Writing;
 
 /// <summary>
 /// Chooses the log objects to merge by their names. A merge keeps what a <see cref="Survey"/> learns from names: where the log begins anew,

@@ -1,4 +1,4 @@
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Writing;
 
 /// <summary>
 /// Carries out the requests that <c>lutra backup renew</c> leaves in the timeline: a new base copy, and then a reading of all objects, so

@@ -1,4 +1,6 @@
-namespace Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
+
+namespace Lutra.Node.Backup.Writing;
 
 /// <summary>Applies the retention while this node writes the backup, and records it in the timeline. One thread only.</summary>
 internal sealed class Retention(BackupContext context)

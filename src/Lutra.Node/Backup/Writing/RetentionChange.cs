@@ -1,4 +1,6 @@
-namespace Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
+
+namespace Lutra.Node.Backup.Writing;
 
 /// <summary>
 /// Decides when a retention that is shorter than the timeline's takes effect. A copy of an idle cluster cannot tell that it is one, so the

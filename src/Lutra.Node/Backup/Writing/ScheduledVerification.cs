@@ -1,6 +1,8 @@
 using System.Globalization;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Backup.Reading;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Writing;
 
 /// <summary>
 /// Verifies the backup on its writer. The time of the last success is kept in the timeline, so it outlasts writers. One thread only.

@@ -1,7 +1,10 @@
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Backup.Writing.Plans;
+using Lutra.Node.Model.Options;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Writing;
 
 /// <summary>Finds and extends the end of the log in the destination, and retains this node's log from there on. One thread only.</summary>
 internal sealed class UploadedLog(BackupContext context, Archive archive, ShippingSchedule schedule)

@@ -1,11 +1,12 @@
-using Lutra.Node.Peers;
+using Lutra.Node.Model;
 using Lutra.Node.Peers.Frames;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Files;
 using Lutra.Storage.Scheduling;
 
-namespace Lutra.Node.Identity;
+namespace Lutra.Node.Formation.Identity;
 
 /// <summary>The contents of the file <c>evidence</c>.</summary>
 /// <param name="Members">The evidence about the other members.</param>

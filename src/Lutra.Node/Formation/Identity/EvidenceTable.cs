@@ -1,7 +1,7 @@
-using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
-namespace Lutra.Node.Identity;
+namespace Lutra.Node.Formation.Identity;
 
 /// <summary>The evidence about each member. It only grows, until the member is removed. Loop only.</summary>
 internal sealed class EvidenceTable

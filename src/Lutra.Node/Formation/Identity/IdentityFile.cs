@@ -1,9 +1,10 @@
 using System.Buffers.Binary;
-using Lutra.Node.Formation;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 
-namespace Lutra.Node.Identity;
+namespace Lutra.Node.Formation.Identity;
 
 /// <summary>
 /// The file <c>identity</c> in a node's folder. It contains two copies; each is written and synced before the other is touched, so that one

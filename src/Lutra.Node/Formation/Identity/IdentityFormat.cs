@@ -1,11 +1,11 @@
 using System.Buffers.Binary;
-using Lutra.Node.Formation;
+using Lutra.Node.Model;
 using Lutra.Node.Peers.Frames;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Checksums;
 
-namespace Lutra.Node.Identity;
+namespace Lutra.Node.Formation.Identity;
 
 /// <summary>
 /// One copy of a node's identity, little-endian. Header, 36 bytes: 8 bytes "LUTRA-ID", u16 version, u16 zero, u32 payload length, u64

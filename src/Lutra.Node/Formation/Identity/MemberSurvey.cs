@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
-using Lutra.Node.Peers;
+using Lutra.Abstractions.Values;
+using Lutra.Node.Peers.Links;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
-namespace Lutra.Node.Identity;
+namespace Lutra.Node.Formation.Identity;
 
 /// <summary>
 /// What the other members tell a node that waits on an older copy of its directory. Together they know every vote and every committed

@@ -1,8 +1,9 @@
-using Lutra.Keyspace.Snapshots;
-using Lutra.Node.Formation;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 using Lutra.Raft;
 
-namespace Lutra.Node.Identity;
+namespace Lutra.Node.Formation.Identity;
 
 /// <summary>The contents of a folder's identity file.</summary>
 /// <param name="Node">Random, created at the folder's first start and never reused.</param>

@@ -1,8 +1,7 @@
-using Lutra.Node.Formation;
-using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
-namespace Lutra.Node.Identity;
+namespace Lutra.Node.Formation.Identity;
 
 /// <summary>
 /// Detects older copies among members before protocol 4, which cannot check themselves. It compares their hello with the boot counter that

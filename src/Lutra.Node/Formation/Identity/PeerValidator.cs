@@ -1,7 +1,6 @@
-using Lutra.Node.Formation;
-using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
 
-namespace Lutra.Node.Identity;
+namespace Lutra.Node.Formation.Identity;
 
 /// <summary>
 /// Decides whether the sender of a hello may use its id. A node without a cluster is accepted, but may only exchange formation messages.

@@ -1,10 +1,12 @@
 using System.Collections.Immutable;
-using Lutra.Node.Formation;
-using Lutra.Node.Peers;
+using Lutra.Abstractions.Values;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Model.Reports;
 using Lutra.Node.Peers.Links;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
-namespace Lutra.Node.Identity;
+namespace Lutra.Node.Formation.Identity;
 
 /// <summary>The refused handshakes that show a mistake which still stands. Loop only, except <see cref="Reports"/>.</summary>
 internal sealed class RecentRefusals(ClusterMembers members, OptionNames names)

@@ -1,7 +1,7 @@
 using Lutra.Storage.Files;
 using Lutra.Storage.Scheduling;
 
-namespace Lutra.Node.Identity;
+namespace Lutra.Node.Formation.Identity;
 
 /// <summary>
 /// The folder <c>replaced</c>: the directory that this node had before it last started over as a new member. It is kept for

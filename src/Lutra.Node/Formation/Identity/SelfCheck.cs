@@ -1,7 +1,8 @@
-using Lutra.Node.Peers;
+using Lutra.Abstractions.Values;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
-namespace Lutra.Node.Identity;
+namespace Lutra.Node.Formation.Identity;
 
 /// <summary>
 /// Compares this directory with what other members know about it. All they know was durable here before they learned it, so the

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
 
-namespace Lutra.Node.Identity;
+namespace Lutra.Node.Formation.Identity;
 
 /// <summary>
 /// The starts of this directory that were announced to other members. A start is added only once the node has a leader, so a copy that is

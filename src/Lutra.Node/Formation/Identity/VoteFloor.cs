@@ -1,6 +1,6 @@
 using Lutra.Raft;
 
-namespace Lutra.Node.Identity;
+namespace Lutra.Node.Formation.Identity;
 
 /// <summary>Stands in for the votes and entries that an older copy has forgotten, until it has caught up.</summary>
 /// <param name="Term">The first term in which no vote of the node can have counted.</param>

@@ -1,8 +1,9 @@
-using Lutra.Node.Formation;
 using Lutra.Node.Peers;
+using Lutra.Node.Peers.Links;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
-namespace Lutra.Node.Identity;
+namespace Lutra.Node.Formation.Identity;
 
 /// <summary>
 /// Collects, stores and spreads evidence of what each member's directory contains, and checks this node against the evidence of the others.

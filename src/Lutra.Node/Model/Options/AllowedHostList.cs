@@ -1,4 +1,4 @@
-namespace Lutra.Node;
+namespace Lutra.Node.Model.Options;
 
 /// <summary>The syntax of <see cref="OptionTable.AllowedHosts"/>.</summary>
 internal static class AllowedHostList

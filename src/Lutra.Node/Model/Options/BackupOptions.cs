@@ -1,10 +1,12 @@
+using Lutra.Node.Model.Options;
+
 namespace Lutra;
 
 /// <summary>The settings of continuous backup. Use the same on every node: those of a majority hold for the cluster.</summary>
 /// <param name="Destination">Option: --backup-to.</param>
 public sealed record BackupOptions(IBackupDestination Destination)
 {
-    internal static readonly TimeSpan RetentionDefault = Node.OptionTable.BackupRetention.Default;
+    internal static readonly TimeSpan RetentionDefault = OptionTable.BackupRetention.Default;
 
     /// <summary>Backs up to a directory, which is created if it does not exist.</summary>
     public BackupOptions(string directory)

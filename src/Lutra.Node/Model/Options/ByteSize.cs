@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Lutra;
+namespace Lutra.Node.Model.Options;
 
 /// <summary>A number of bytes as people write it: 1048576, 1024K, 1MB, 1MiB. Units are powers of 1024.</summary>
 internal static partial class ByteSize

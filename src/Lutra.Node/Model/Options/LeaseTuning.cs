@@ -1,6 +1,6 @@
-using Lutra.Node.Leases;
+using Lutra.Node.Replica.Leases;
 
-namespace Lutra.Node;
+namespace Lutra.Node.Model.Options;
 
 /// <summary>Settings of <see cref="LeaseExpiry"/>.</summary>
 internal sealed record LeaseTuning
@@ -19,7 +19,7 @@ internal sealed record LeaseTuning
     /// <summary>The maximum number of revocations in progress for each class of size, so that a mass expiry leaves capacity for writes.</summary>
     public int RevokingMax { get; init; } = 128;
 
-    /// <summary>The same for their <see cref="Keyspace.RevocationEstimate"/>: about 7,000 keys.</summary>
+    /// <summary>The same for their <see cref="Keyspace.Reads.RevocationEstimate"/>: about 7,000 keys.</summary>
     public long RevokingCostMax { get; init; } = 65_536;
 
     /// <summary>The clock by which leases expire, in a test with a single node; null: the node's.</summary>

@@ -1,5 +1,6 @@
 using System.Text;
-using Lutra.Node;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 using Lutra.Tls;
 
 namespace Lutra;

@@ -1,4 +1,4 @@
-namespace Lutra.Node;
+namespace Lutra.Node.Model.Options;
 
 /// <summary>Divides the memory that a node may take among its parts.</summary>
 internal readonly record struct MemoryBudget(long LimitBytes)

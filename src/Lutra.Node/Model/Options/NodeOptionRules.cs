@@ -1,4 +1,4 @@
-namespace Lutra.Node;
+namespace Lutra.Node.Model.Options;
 
 /// <summary>Validates the options of a node: the bounds of <see cref="OptionTable"/>, and the rules that relate several options.</summary>
 internal sealed class NodeOptionRules(LutraNodeOptions options)

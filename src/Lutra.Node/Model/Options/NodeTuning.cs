@@ -1,11 +1,10 @@
-using Lutra.Keyspace;
-using Lutra.Node;
+using Lutra.Keyspace.Model;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 using Lutra.Storage.Log;
 using Lutra.Storage.Tables;
 
-namespace Lutra;
+namespace Lutra.Node.Model.Options;
 
 /// <summary>
 /// Internal limits and sizes that have no option. The simulator tries extreme values. Settings that <see cref="LutraNodeOptions"/> also has
@@ -43,7 +42,7 @@ internal sealed record NodeTuning
     /// <summary>The size of an object of the backup before compression, unless a single entry is larger.</summary>
     public int BackupObjectBytes { get; init; } = 8 * 1024 * 1024;
 
-    /// <summary>Below this <see cref="Node.Backup.LogObject.Cost"/>, the log in a backup is no reason for a new base copy.</summary>
+    /// <summary>Below this <see cref="Node.Backup.Format.LogObject.Cost"/>, the log in a backup is no reason for a new base copy.</summary>
     public long BackupLogCostMin { get; init; } = 256L << 20;
 
     /// <summary>The log objects of a backup are merged into one for each period of this length.</summary>

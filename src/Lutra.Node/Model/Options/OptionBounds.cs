@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Lutra.Node;
+namespace Lutra.Node.Model.Options;
 
 internal enum OptionUnit
 {

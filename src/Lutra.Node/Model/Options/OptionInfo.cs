@@ -1,4 +1,4 @@
-namespace Lutra.Node;
+namespace Lutra.Node.Model.Options;
 
 /// <summary>A row of <see cref="OptionTable"/>.</summary>
 internal abstract class OptionInfo

@@ -1,4 +1,4 @@
-namespace Lutra.Node;
+namespace Lutra.Node.Model.Options;
 
 /// <summary>
 /// The vocabulary of the program that hosts a node. A message never spells an option: it looks the name up, as in

@@ -1,9 +1,9 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Snapshots;
 using Lutra.Storage.Log;
-using static Lutra.Node.OptionUnit;
+using static Lutra.Node.Model.Options.OptionUnit;
 
-namespace Lutra.Node;
+namespace Lutra.Node.Model.Options;
 
 /// <summary>
 /// The options of a node and its server: their names in <c>lutra serve</c>, <c>lutra etcd</c> and .NET, their types, defaults, bounds and

@@ -1,6 +1,7 @@
 using System.Numerics;
+using Lutra.Abstractions;
 
-namespace Lutra.Node;
+namespace Lutra.Node.Model.Options;
 
 internal sealed class TextOption(string key, string valueName, string description) : OptionInfo<string?>(key, valueName, description, null)
 {

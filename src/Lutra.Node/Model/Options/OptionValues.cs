@@ -1,4 +1,4 @@
-namespace Lutra.Node;
+namespace Lutra.Node.Model.Options;
 
 /// <summary>The values that were set for rows of <see cref="OptionTable"/>. Immutable, and cheap enough to read in every request.</summary>
 internal sealed class OptionValues : IEquatable<OptionValues>

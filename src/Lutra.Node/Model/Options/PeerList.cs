@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 
-namespace Lutra.Node;
+namespace Lutra.Node.Model.Options;
 
 /// <summary>A configured peer: its address, and the id that it must have there (null: any).</summary>
 internal sealed record PeerEntry(PeerAddress Address, Label? Label)

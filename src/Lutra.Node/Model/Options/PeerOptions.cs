@@ -1,4 +1,4 @@
-namespace Lutra.Node;
+namespace Lutra.Node.Model.Options;
 
 /// <summary>Settings of the peer protocol, times in milliseconds.</summary>
 internal sealed record PeerOptions

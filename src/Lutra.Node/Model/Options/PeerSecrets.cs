@@ -2,7 +2,7 @@ using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Lutra.Node;
+namespace Lutra.Node.Model.Options;
 
 /// <summary>The value of <see cref="LutraNodeOptions.PeerSecret"/>: one secret, or several during a rotation.</summary>
 internal sealed class PeerSecrets

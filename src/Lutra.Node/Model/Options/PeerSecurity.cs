@@ -1,6 +1,7 @@
 using System.Net;
+using Lutra.Abstractions;
 
-namespace Lutra.Node;
+namespace Lutra.Node.Model.Options;
 
 /// <summary>What the options of a node mean for the security of its peer connections.</summary>
 internal static class PeerSecurity

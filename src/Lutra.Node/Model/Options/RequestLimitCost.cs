@@ -1,4 +1,4 @@
-namespace Lutra.Node;
+namespace Lutra.Node.Model.Options;
 
 /// <summary>The memory that an option for the size of requests needs.</summary>
 /// <param name="BytesEach">For each byte or operation that it allows.</param>

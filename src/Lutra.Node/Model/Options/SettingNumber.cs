@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace Lutra;
+namespace Lutra.Node.Model.Options;
 
 /// <summary>
 /// An integer in a setting. It may have an exponent, because Helm writes numbers from a million on as 8.589934592e+09. A point without

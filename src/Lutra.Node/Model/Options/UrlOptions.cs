@@ -1,4 +1,4 @@
-namespace Lutra.Node;
+namespace Lutra.Node.Model.Options;
 
 /// <summary>
 /// The URLs of a node that runs with etcd's options. Unlike other nodes it does not report its peer address: once it is a member, it has

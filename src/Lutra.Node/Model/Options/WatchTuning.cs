@@ -1,6 +1,6 @@
 using Lutra.Node.Watches;
 
-namespace Lutra.Node;
+namespace Lutra.Node.Model.Options;
 
 /// <summary>The sizes that bound the memory and the steps of watches.</summary>
 internal sealed record WatchTuning

@@ -1,4 +1,4 @@
-namespace Lutra;
+namespace Lutra.Node.Model.Reports;
 
 /// <summary>The state of continuous backup, as one node sees it.</summary>
 /// <param name="Destination">The path or URL.</param>

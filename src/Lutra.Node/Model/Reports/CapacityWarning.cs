@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Lutra.Node;
+namespace Lutra.Node.Model.Reports;
 
 /// <summary>Something that grows and will make requests fail.</summary>
 /// <param name="Subject">Stays the same while the numbers in the text change.</param>

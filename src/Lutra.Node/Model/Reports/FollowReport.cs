@@ -1,4 +1,4 @@
-namespace Lutra.Node;
+namespace Lutra.Node.Model.Reports;
 
 /// <summary>
 /// What a node knows about the store that its cluster follows. It is a section of the member's report and the body of

@@ -1,6 +1,6 @@
 using Lutra.Storage.Measures;
 
-namespace Lutra.Node;
+namespace Lutra.Node.Model.Reports;
 
 /// <summary>Counters and timers of a node since its start. Thread-safe. Nothing in the node depends on them.</summary>
 internal sealed class NodeMetrics(TimeProvider time)

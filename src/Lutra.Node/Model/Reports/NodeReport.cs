@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
-using Lutra.Node;
 using Lutra.Storage.Measures;
 
-namespace Lutra;
+namespace Lutra.Node.Model.Reports;
 
 /// <summary>The metrics of a node. See docs/reference/metrics.md for their names over REST.</summary>
 /// <param name="Consensus">What the node's loop knows; null if it did not answer in time or there is no cluster.</param>

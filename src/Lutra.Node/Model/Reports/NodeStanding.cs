@@ -1,4 +1,4 @@
-namespace Lutra;
+namespace Lutra.Node.Model.Reports;
 
 /// <summary>The node's role in its cluster and the leader, as its loop last saw them.</summary>
 /// <param name="Cluster">128 random bits, chosen when the cluster was created.</param>

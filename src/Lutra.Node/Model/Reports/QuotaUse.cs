@@ -1,6 +1,6 @@
-using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
 
-namespace Lutra.Node;
+namespace Lutra.Node.Model.Reports;
 
 /// <param name="UsedBytes">The live bytes under the quota's prefix, as this node last estimated them.</param>
 internal sealed record QuotaUse(PrefixQuota Quota, long UsedBytes)

@@ -1,4 +1,4 @@
-namespace Lutra;
+namespace Lutra.Node.Model.Reports;
 
 internal enum RefusalKind
 {

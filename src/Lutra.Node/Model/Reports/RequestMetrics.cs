@@ -1,6 +1,6 @@
 using Lutra.Storage.Measures;
 
-namespace Lutra.Node;
+namespace Lutra.Node.Model.Reports;
 
 /// <summary>Counts and times the client requests of one kind. Thread-safe.</summary>
 internal sealed class RequestMetrics(TimeProvider time)

@@ -1,4 +1,4 @@
-namespace Lutra.Node;
+namespace Lutra.Node.Model.Reports;
 
 /// <summary>A member that has been much slower than the others for several seconds. Part of the JSON of a member's report.</summary>
 /// <param name="Cause">One of <see cref="Causes"/>.</param>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Lutra.Node.Peers.Messages;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Node.Peers.Frames;

@@ -1,4 +1,5 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Views;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
 

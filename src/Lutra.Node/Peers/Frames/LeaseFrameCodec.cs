@@ -1,4 +1,5 @@
-using Lutra.Node.Leases;
+using Lutra.Node.Model;
+using Lutra.Node.Peers.Messages;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Node.Peers.Frames;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
 

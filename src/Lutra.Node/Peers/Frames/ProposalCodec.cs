@@ -1,3 +1,5 @@
+using Lutra.Node.Model;
+using Lutra.Node.Peers.Messages;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Node.Peers.Frames;

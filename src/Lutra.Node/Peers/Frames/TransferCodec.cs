@@ -1,3 +1,5 @@
+using Lutra.Node.Model;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
 

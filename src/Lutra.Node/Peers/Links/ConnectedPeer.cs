@@ -1,3 +1,4 @@
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
 namespace Lutra.Node.Peers.Links;

@@ -1,3 +1,5 @@
+using Lutra.Node.Model.Options;
+using Lutra.Node.Model.Reports;
 using Lutra.Raft;
 
 namespace Lutra.Node.Peers.Links;

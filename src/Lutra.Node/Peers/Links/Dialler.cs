@@ -1,3 +1,4 @@
+using Lutra.Node.Model.Options;
 using Lutra.Raft;
 
 namespace Lutra.Node.Peers.Links;

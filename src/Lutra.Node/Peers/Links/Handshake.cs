@@ -1,3 +1,7 @@
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Peers.Messages;
+
 namespace Lutra.Node.Peers.Links;
 
 /// <summary>Validates the first hello on a connection. Refusals are shown at the other end.</summary>

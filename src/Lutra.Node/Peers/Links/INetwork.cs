@@ -1,4 +1,4 @@
-namespace Lutra.Node.Peers;
+namespace Lutra.Node.Peers.Links;
 
 /// <summary>
 /// Connections to other nodes as ordered byte streams. Implemented with sockets and by the simulator; handshake, frames and reconnection

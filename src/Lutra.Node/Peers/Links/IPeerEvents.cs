@@ -1,6 +1,7 @@
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
-namespace Lutra.Node.Peers;
+namespace Lutra.Node.Peers.Links;
 
 /// <summary>
 /// Events from the peers for the node's loop. All are raised on the loop, inside calls of <see cref="PeerConnections"/>, which handlers may

@@ -1,4 +1,6 @@
+using Lutra.Node.Model;
 using Lutra.Node.Peers.Frames;
+using Lutra.Node.Peers.Messages;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Node.Peers.Links;

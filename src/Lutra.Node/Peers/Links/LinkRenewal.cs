@@ -1,3 +1,5 @@
+using Lutra.Node.Model.Options;
+
 namespace Lutra.Node.Peers.Links;
 
 /// <summary>

@@ -1,4 +1,7 @@
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 using Lutra.Node.Peers.Frames;
+using Lutra.Node.Peers.Messages;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Node.Peers.Links;

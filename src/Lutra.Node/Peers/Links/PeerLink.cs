@@ -1,5 +1,7 @@
 using System.Buffers;
+using Lutra.Node.Model.Options;
 using Lutra.Node.Peers.Frames;
+using Lutra.Node.Peers.Messages;
 
 namespace Lutra.Node.Peers.Links;
 

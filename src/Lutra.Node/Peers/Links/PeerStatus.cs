@@ -1,7 +1,7 @@
 using Lutra.Raft;
 using Lutra.Storage.Measures;
 
-namespace Lutra.Node.Peers;
+namespace Lutra.Node.Peers.Links;
 
 /// <summary>A connected peer.</summary>
 /// <param name="Dialled">True if this node dialled, false if the peer did.</param>

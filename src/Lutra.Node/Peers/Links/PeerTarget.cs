@@ -1,6 +1,6 @@
 using Lutra.Raft;
 
-namespace Lutra.Node.Peers;
+namespace Lutra.Node.Peers.Links;
 
 /// <summary>An address to keep connected.</summary>
 /// <param name="Address">As <see cref="INetwork.Dial"/> takes it.</param>

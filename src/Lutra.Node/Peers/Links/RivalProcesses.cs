@@ -1,3 +1,5 @@
+using Lutra.Node.Peers.Messages;
+
 namespace Lutra.Node.Peers.Links;
 
 /// <summary>

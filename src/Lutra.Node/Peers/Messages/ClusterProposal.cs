@@ -1,6 +1,7 @@
+using Lutra.Node.Model.Options;
 using Lutra.Raft;
 
-namespace Lutra.Node.Peers;
+namespace Lutra.Node.Peers.Messages;
 
 /// <summary>Orders proposals. A node only accepts one with a higher ballot than before. The proposer's id breaks ties.</summary>
 internal readonly record struct Ballot(ulong Number, NodeId Proposer) : IComparable<Ballot>

@@ -1,6 +1,6 @@
 using Lutra.Raft;
 
-namespace Lutra.Node.Peers;
+namespace Lutra.Node.Peers.Messages;
 
 /// <summary>What a directory contains. A node that runs on an older copy sends its own, and each member answers with its own.</summary>
 /// <param name="Committed">The last entry that the sender knows to be committed.</param>

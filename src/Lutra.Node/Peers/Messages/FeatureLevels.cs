@@ -1,6 +1,6 @@
 using Lutra.Raft;
 
-namespace Lutra.Node.Peers;
+namespace Lutra.Node.Peers.Messages;
 
 /// <summary>
 /// Which commands the members can read. A log entry of a higher feature level stops a node, so the leader raises the level of the log only

@@ -1,8 +1,7 @@
-using Lutra.Node.Peers;
 using Lutra.Node.Peers.Frames;
 using Lutra.Raft;
 
-namespace Lutra.Node.Formation;
+namespace Lutra.Node.Peers.Messages;
 
 /// <summary>A message about creating or joining a cluster, encoded by <see cref="FormationCodec"/>.</summary>
 internal abstract record FormationMessage;

@@ -1,7 +1,8 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Model;
 using Lutra.Raft;
 
-namespace Lutra.Node.Peers;
+namespace Lutra.Node.Peers.Messages;
 
 /// <summary>Whether a node belongs to a cluster.</summary>
 internal enum FormationStage : byte

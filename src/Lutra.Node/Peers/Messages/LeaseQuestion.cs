@@ -1,4 +1,4 @@
-namespace Lutra.Node.Leases;
+namespace Lutra.Node.Peers.Messages;
 
 /// <summary>A request about a lease that only the leader can answer.</summary>
 /// <param name="Renews">True to renew the lease, false to read its remaining time.</param>

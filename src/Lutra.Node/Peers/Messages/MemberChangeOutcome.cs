@@ -1,6 +1,6 @@
 using Lutra.Raft;
 
-namespace Lutra.Node.Peers;
+namespace Lutra.Node.Peers.Messages;
 
 /// <summary>
 /// The leader's answer to a membership change. With an error nothing was done; <see cref="LutraError.Unavailable"/> means retry.

@@ -1,6 +1,6 @@
 using Lutra.Raft;
 
-namespace Lutra.Node.Peers;
+namespace Lutra.Node.Peers.Messages;
 
 /// <summary>One start of a data directory. Two copies of a directory may count the same boots, but never draw the same run.</summary>
 /// <param name="Boots">The number of the start; 0: none.</param>

@@ -1,6 +1,7 @@
+using Lutra.Node.Model;
 using Lutra.Raft;
 
-namespace Lutra.Node.Peers;
+namespace Lutra.Node.Peers.Messages;
 
 /// <summary>A node without a cluster wants to join: it is added, or assigned to the member that was added for its address.</summary>
 /// <param name="AsOf">

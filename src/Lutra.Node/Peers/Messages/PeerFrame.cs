@@ -1,9 +1,7 @@
-using Lutra.Keyspace;
-using Lutra.Node.Formation;
-using Lutra.Node.Leases;
+using Lutra.Keyspace.Views;
 using Lutra.Raft;
 
-namespace Lutra.Node.Peers;
+namespace Lutra.Node.Peers.Messages;
 
 /// <summary>All frames that nodes exchange after the <see cref="Hello"/>.</summary>
 internal abstract record PeerFrame;

@@ -1,4 +1,6 @@
-namespace Lutra.Node.Peers;
+using Lutra.Node.Model;
+
+namespace Lutra.Node.Peers.Messages;
 
 /// <summary>The supported versions of the peer protocol.</summary>
 internal static class PeerProtocol

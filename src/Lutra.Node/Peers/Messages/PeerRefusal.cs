@@ -1,4 +1,4 @@
-namespace Lutra.Node.Peers;
+namespace Lutra.Node.Peers.Messages;
 
 /// <summary>Why a connection is refused. The numbers are sent to peers, which read an unknown one as <see cref="Other"/>.</summary>
 internal enum RefusalCause : byte

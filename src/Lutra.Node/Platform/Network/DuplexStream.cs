@@ -1,4 +1,4 @@
-namespace Lutra.Node.Platform;
+namespace Lutra.Node.Platform.Network;
 
 /// <summary>A stream that reads and writes spans and cannot seek.</summary>
 internal abstract class DuplexStream : Stream

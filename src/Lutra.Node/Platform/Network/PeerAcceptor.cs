@@ -1,9 +1,11 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using Lutra.Abstractions;
+using Lutra.Abstractions.Threading;
 using Lutra.Tls;
 
-namespace Lutra.Node.Platform;
+namespace Lutra.Node.Platform.Network;
 
 /// <summary>
 /// Performs the TLS and upgrade handshakes on accepted sockets, each on its own thread, and passes peers on. Answers requests for

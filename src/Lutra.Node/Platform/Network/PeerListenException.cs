@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 
-namespace Lutra.Node.Platform;
+namespace Lutra.Node.Platform.Network;
 
 /// <summary>The node cannot listen for peers at its address.</summary>
 internal sealed class PeerListenException(string address, SocketException fault)

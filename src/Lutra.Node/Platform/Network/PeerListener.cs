@@ -1,8 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
+using Lutra.Abstractions;
+using Lutra.Abstractions.Threading;
 using Lutra.Tls;
 
-namespace Lutra.Node.Platform;
+namespace Lutra.Node.Platform.Network;
 
 /// <summary>Listens for peer connections on threads of its own. For nodes without a web server, and for a separate peer address.</summary>
 internal sealed class PeerListener : IDisposable

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Lutra.Node.Platform;
+namespace Lutra.Node.Platform.Network;
 
 /// <summary>Serves the node's status report over HTTP at its peer address, where members of 0.3.0 ask for it.</summary>
 internal sealed class PeerReports

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using Lutra.Tls;
 
-namespace Lutra.Node.Platform;
+namespace Lutra.Node.Platform.Network;
 
 /// <summary>Opens and configures TCP connections between peers.</summary>
 internal static class PeerSockets

@@ -2,7 +2,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using Lutra.Tls;
 
-namespace Lutra.Node.Platform;
+namespace Lutra.Node.Platform.Network;
 
 /// <summary>A peer's socket, with or without TLS. Reads, writes and flushes behave as those of <see cref="SocketStream"/>.</summary>
 /// <param name="deadlineMillis">The value of <see cref="Environment.TickCount64"/> at which the handshakes time out.</param>

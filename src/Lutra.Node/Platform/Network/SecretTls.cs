@@ -3,9 +3,10 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Lutra.Node.Model.Options;
 using Lutra.Tls;
 
-namespace Lutra.Node.Platform;
+namespace Lutra.Node.Platform.Network;
 
 /// <summary>
 /// Mutual TLS between peers that share a secret. Each generates a key and a self-signed certificate whose subject contains an HMAC of the

@@ -1,6 +1,7 @@
-using Lutra.Node.Peers;
+using Lutra.Abstractions.Threading;
+using Lutra.Node.Peers.Links;
 
-namespace Lutra.Node.Platform;
+namespace Lutra.Node.Platform.Network;
 
 /// <summary>
 /// A peer connection that does not use the thread pool. The thread that calls <see cref="Run"/> reads. The caller of <see cref="Send"/>

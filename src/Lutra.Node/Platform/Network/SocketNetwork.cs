@@ -1,10 +1,12 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using Lutra.Node.Peers;
+using Lutra.Abstractions;
+using Lutra.Abstractions.Threading;
+using Lutra.Node.Peers.Links;
 using Lutra.Tls;
 
-namespace Lutra.Node.Platform;
+namespace Lutra.Node.Platform.Network;
 
 /// <summary>Peer connections over TCP, dialled by this node or passed on by a listener or web server.</summary>
 /// <param name="tls">Null: no TLS.</param>

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 
-namespace Lutra.Node.Platform;
+namespace Lutra.Node.Platform.Network;
 
 /// <summary>
 /// Synchronous I/O on a non-blocking socket, because .NET completes asynchronous socket operations on the thread pool. Reads wait on the

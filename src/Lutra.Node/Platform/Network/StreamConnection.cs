@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
-using Lutra.Node.Peers;
+using Lutra.Node.Peers.Links;
 
-namespace Lutra.Node.Platform;
+namespace Lutra.Node.Platform.Network;
 
 /// <summary>
 /// A peer connection over a stream that a web server has upgraded, which depends on the thread pool. One task reads. Writing continues on

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Lutra.Node.Platform;
+namespace Lutra.Node.Platform.Network;
 
 /// <summary>
 /// The HTTP exchange that opens a peer connection: <c>GET {prefix}/raft/stream</c> with <c>Upgrade: lutra-raft</c>, answered by 101.

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
-using Lutra.Keyspace;
-using Lutra.Node.Context;
-using Lutra.Node.Peers;
+using Lutra.Keyspace.Store;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Context;
 using Lutra.Raft;
 
-namespace Lutra.Node.Agreement;
+namespace Lutra.Node.Replica.Agreement;
 
 /// <summary>
 /// Exchanges the settings and the state of the continuous backup with the other members, and derives this node's <see cref="BackupRole"/>.

@@ -1,7 +1,7 @@
-using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
-namespace Lutra.Node.Agreement;
+namespace Lutra.Node.Replica.Agreement;
 
 /// <summary>What a node may do with its backup destination (docs/design/decisions/backup.md).</summary>
 internal sealed record BackupRole

@@ -1,10 +1,10 @@
-using Lutra.Node.Loop;
 using Lutra.Node.Peers.Frames;
+using Lutra.Node.Replica.Context;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Files;
 
-namespace Lutra.Node.Agreement;
+namespace Lutra.Node.Replica.Agreement;
 
 /// <summary>
 /// The file <c>backup-state</c>: u8 version, u128 cluster id, u64 place, the state as in <see cref="BackupCodec"/>, u32 checksum. Other

@@ -1,6 +1,6 @@
-using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
 
-namespace Lutra.Node.Agreement;
+namespace Lutra.Node.Replica.Agreement;
 
 /// <summary>What a node knows of the cluster's backup, and how events change that.</summary>
 /// <param name="Place">The fingerprint of the path of the node's directory.</param>

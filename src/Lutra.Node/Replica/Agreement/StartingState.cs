@@ -1,6 +1,6 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Views;
 
-namespace Lutra.Node.Agreement;
+namespace Lutra.Node.Replica.Agreement;
 
 /// <summary>
 /// The state with which a node started, pinned before it applied anything. The earlier backup has reached that state, so a new backup that

@@ -1,12 +1,16 @@
-using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Inputs;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Store;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Reports;
+using Lutra.Node.Replica.Inputs;
 using Lutra.Raft;
 using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Ahead;
 
-namespace Lutra.Node.Apply;
+namespace Lutra.Node.Replica.Apply;
 
 /// <summary>
 /// Applies committed entries to the keyspace in log order and completes the writes of this node's clients. Each batch becomes visible at

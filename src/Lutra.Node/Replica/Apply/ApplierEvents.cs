@@ -1,9 +1,9 @@
-using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Reads;
 using Lutra.Raft;
 using Lutra.Storage.Scheduling;
 
-namespace Lutra.Node.Apply;
+namespace Lutra.Node.Replica.Apply;
 
 /// <param name="Wake">The applier has work.</param>
 /// <param name="Applied">Readers see everything up to this index.</param>

@@ -1,6 +1,6 @@
 using Lutra.Raft;
 
-namespace Lutra.Node.Apply;
+namespace Lutra.Node.Replica.Apply;
 
 /// <summary>Work for the applier, in log order.</summary>
 internal interface IApplyWork;

@@ -1,7 +1,7 @@
-using Lutra.Node.Inputs;
+using Lutra.Node.Replica.Inputs;
 using Lutra.Raft;
 
-namespace Lutra.Node.Apply;
+namespace Lutra.Node.Replica.Apply;
 
 /// <summary>
 /// Writes that were appended or sent and wait to be applied here. Taking a write out makes the taker complete it, so each is completed

@@ -1,6 +1,7 @@
 using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
 
-namespace Lutra.Node.Apply;
+namespace Lutra.Node.Replica.Apply;
 
 /// <summary>
 /// The tokens that were granted through the log, in memory only. A token expires if it is not used at this node for its time to live.

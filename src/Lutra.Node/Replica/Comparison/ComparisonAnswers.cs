@@ -1,8 +1,9 @@
-using Lutra.Node.Context;
 using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Context;
 using Lutra.Raft;
 
-namespace Lutra.Node.Comparison;
+namespace Lutra.Node.Replica.Comparison;
 
 /// <summary>Answers the leader's requests for hashes, and learns from it that this node's data is wrong. Loop only.</summary>
 /// <param name="onLoop">Runs an action on the loop.</param>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Lutra.Raft;
 
-namespace Lutra.Node.Comparison;
+namespace Lutra.Node.Replica.Comparison;
 
 /// <summary>The result of comparing the members' hashes of the same data.</summary>
 /// <param name="IsDecided">False if members differ and no majority of the voters agrees, so nobody can tell who is right.</param>

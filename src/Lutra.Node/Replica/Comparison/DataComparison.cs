@@ -1,10 +1,12 @@
-using Lutra.Keyspace;
-using Lutra.Node.Context;
-using Lutra.Node.Loop;
+using Lutra.Keyspace.Views;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Context;
 using Lutra.Raft;
 
-namespace Lutra.Node.Comparison;
+namespace Lutra.Node.Replica.Comparison;
 
 /// <summary>
 /// Finds members whose data differs although their files are undamaged. The leader reads the history of all keys piece by piece, and asks

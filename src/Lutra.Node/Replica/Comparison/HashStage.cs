@@ -1,8 +1,9 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Store;
+using Lutra.Keyspace.Views;
 using Lutra.Storage.Files;
 using Lutra.Storage.Scheduling;
 
-namespace Lutra.Node.Comparison;
+namespace Lutra.Node.Replica.Comparison;
 
 /// <summary>Hashes one piece of the history at a time in the background. Each piece has a view of its own, so none is held for long.</summary>
 internal sealed class HashStage(KeyspaceStore keyspace, IScheduler scheduler) : IStage, IDisposable

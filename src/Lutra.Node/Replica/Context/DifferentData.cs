@@ -1,6 +1,6 @@
 using Lutra.Raft;
 
-namespace Lutra.Node.Context;
+namespace Lutra.Node.Replica.Context;
 
 /// <summary>This node's data differs from that of the majority, although its files are undamaged.</summary>
 /// <param name="SeenAt">The log index at which the difference was found. An older state of another member may contain its cause as well.</param>

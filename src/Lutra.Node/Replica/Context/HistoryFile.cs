@@ -1,10 +1,10 @@
-using Lutra.Node.Peers;
 using Lutra.Node.Peers.Frames;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Files;
 
-namespace Lutra.Node.Context;
+namespace Lutra.Node.Replica.Context;
 
 /// <summary>
 /// The file <c>history</c>: u8 version, u128 cluster id, the ages as in <see cref="HistoryAgesCodec"/>, u32 checksum. Losing it only delays

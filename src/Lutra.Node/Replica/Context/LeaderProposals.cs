@@ -1,8 +1,10 @@
-using Lutra.Keyspace;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Store;
+using Lutra.Node.Model;
 using Lutra.Raft;
 
-namespace Lutra.Node.Context;
+namespace Lutra.Node.Replica.Context;
 
 /// <summary>
 /// Commands that a leader proposes by itself. Once an entry of its term is committed, it raises the feature level of the log to what all

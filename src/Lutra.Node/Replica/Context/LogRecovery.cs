@@ -1,11 +1,11 @@
-using Lutra.Keyspace;
-using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Store;
+using Lutra.Node.Model;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 using Lutra.Storage.Log;
 
-namespace Lutra.Node.Context;
+namespace Lutra.Node.Replica.Context;
 
 /// <summary>Combines the log and the tables at the start of the node.</summary>
 internal static class LogRecovery

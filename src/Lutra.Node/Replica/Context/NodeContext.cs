@@ -1,10 +1,12 @@
-using Lutra.Node.Context;
-using Lutra.Node.Peers;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Peers.Links;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 using Lutra.Storage.Scheduling;
 
-namespace Lutra.Node.Loop;
+namespace Lutra.Node.Replica.Context;
 
 /// <summary>Everything that differs between a server and the simulator.</summary>
 /// <param name="Files">The node's own folder.</param>

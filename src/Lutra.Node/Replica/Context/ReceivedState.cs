@@ -1,6 +1,6 @@
 using Lutra.Raft;
 
-namespace Lutra.Node.Context;
+namespace Lutra.Node.Replica.Context;
 
 /// <summary>The state of another member, verified and durable in this node's folder, but not in use.</summary>
 /// <param name="Files">Newest first.</param>

@@ -1,6 +1,6 @@
 using Lutra.Storage.Files;
 
-namespace Lutra.Node.Context;
+namespace Lutra.Node.Replica.Context;
 
 /// <summary>This node's tables must be replaced before it can go on. Its host opens the same folder again and hands this to the new node.</summary>
 /// <param name="damage">What is damaged.</param>

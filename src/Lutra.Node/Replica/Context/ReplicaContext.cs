@@ -1,7 +1,7 @@
-using Lutra.Node.Loop;
+using Lutra.Node.Model.Reports;
 using Lutra.Node.Peers;
 
-namespace Lutra.Node.Context;
+namespace Lutra.Node.Replica.Context;
 
 /// <summary>The environment that the parts of a replica share.</summary>
 /// <param name="OnLoop">Runs an action in the next step of the loop. Thread-safe.</param>

@@ -1,6 +1,6 @@
 using Lutra.Raft;
 
-namespace Lutra.Node.Context;
+namespace Lutra.Node.Replica.Context;
 
 /// <summary>Identifies a replica.</summary>
 /// <param name="Origin">A random number of this process: part of its proposal ids, and the start of its request numbers.</param>

@@ -1,12 +1,11 @@
-using Lutra.Keyspace;
-using Lutra.Node.Loop;
+using Lutra.Keyspace.Store;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 using Lutra.Storage.Log;
 using Lutra.Storage.Measures;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Node.Context;
+namespace Lutra.Node.Replica.Context;
 
 /// <summary>The log and the tables of a replica, opened together, and the keyspace in them. The node's teardown closes them.</summary>
 internal sealed class ReplicaStorage

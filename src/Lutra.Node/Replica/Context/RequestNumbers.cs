@@ -1,4 +1,4 @@
-namespace Lutra.Node.Context;
+namespace Lutra.Node.Replica.Context;
 
 /// <summary>
 /// Numbers for requests to other nodes. They start at a random value, because a reply to this node's previous process may still arrive and

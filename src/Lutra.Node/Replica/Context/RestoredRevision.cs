@@ -1,6 +1,6 @@
-using Lutra.Keyspace.Snapshots;
+using Lutra.Keyspace.Model;
 
-namespace Lutra.Node.Context;
+namespace Lutra.Node.Replica.Context;
 
 /// <summary>Checks the clock from which a restored cluster takes its first revision (<see cref="RevisionClock"/>).</summary>
 internal static class RestoredRevision

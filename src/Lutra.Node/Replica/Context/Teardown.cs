@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace Lutra.Node.Context;
+namespace Lutra.Node.Replica.Context;
 
 /// <summary>
 /// The steps that undo a start. Each part adds its own as soon as it has opened something, so a start that fails halfway is undone like a

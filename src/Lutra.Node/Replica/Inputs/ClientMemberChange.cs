@@ -1,6 +1,6 @@
-using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
 
-namespace Lutra.Node.Inputs;
+namespace Lutra.Node.Replica.Inputs;
 
 /// <summary>A membership change of this process. Posted to the loop once and answered once.</summary>
 internal abstract class ClientMemberChange : LoopInput

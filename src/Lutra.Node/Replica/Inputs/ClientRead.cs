@@ -1,4 +1,4 @@
-namespace Lutra.Node.Inputs;
+namespace Lutra.Node.Replica.Inputs;
 
 /// <summary>A linearizable read that waits for its read index and for this node to apply it. Completed exactly once.</summary>
 internal abstract class ClientRead : LoopInput

@@ -1,8 +1,8 @@
-using Lutra.Keyspace;
-using Lutra.Node.Apply;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Replica.Apply;
 using Lutra.Raft;
 
-namespace Lutra.Node.Inputs;
+namespace Lutra.Node.Replica.Inputs;
 
 /// <summary>
 /// A command of this process. Posted to the loop once and completed exactly once, on any thread. The object may be reused after that.

@@ -1,4 +1,4 @@
-namespace Lutra.Node.Inputs;
+namespace Lutra.Node.Replica.Inputs;
 
 /// <summary>An input for the loop. Once taken it belongs to the loop, which dispatches on its type.</summary>
 internal abstract class LoopInput

@@ -1,4 +1,4 @@
-namespace Lutra.Node.Latency;
+namespace Lutra.Node.Replica.Latency;
 
 /// <summary>A noisy observation that counts once it has lasted for some time, and until it has been absent for half of that.</summary>
 internal sealed class LastingCondition(int lastsMillis)

@@ -1,10 +1,12 @@
-using Lutra.Node.Context;
-using Lutra.Node.Peers;
+using Lutra.Node.Model;
+using Lutra.Node.Peers.Links;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Context;
 using Lutra.Raft;
 using Lutra.Storage.Measures;
 using Lutra.Storage.Scheduling;
 
-namespace Lutra.Node.Latency;
+namespace Lutra.Node.Replica.Latency;
 
 /// <summary>Takes this node's own measurements (<see cref="LatencyFrame"/>). Loop only, except <see cref="Step"/>.</summary>
 internal sealed class LatencyMeter(ReplicaContext context, PauseMeter pauses) : IStage

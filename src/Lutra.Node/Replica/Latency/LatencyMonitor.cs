@@ -1,8 +1,9 @@
-using Lutra.Node.Context;
-using Lutra.Node.Peers;
+using Lutra.Node.Model.Reports;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Context;
 using Lutra.Raft;
 
-namespace Lutra.Node.Latency;
+namespace Lutra.Node.Replica.Latency;
 
 /// <summary>Exchanges measurements with all members, and keeps what has lasted: who is slow, and who should lead. Loop only.</summary>
 internal sealed class LatencyMonitor(ReplicaContext context, RaftNode raft, PauseMeter pauses)

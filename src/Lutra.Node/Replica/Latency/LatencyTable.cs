@@ -1,7 +1,8 @@
-using Lutra.Node.Peers;
+using Lutra.Node.Model.Reports;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
-namespace Lutra.Node.Latency;
+namespace Lutra.Node.Replica.Latency;
 
 /// <summary>Compares the latest measurements of the members. A pure function of its arguments.</summary>
 /// <param name="reports">Members that are silent, or of a release before 0.5.0, have none.</param>

@@ -1,4 +1,6 @@
-namespace Lutra.Node.Latency;
+using Lutra.Node.Model;
+
+namespace Lutra.Node.Replica.Latency;
 
 /// <summary>
 /// Measures how long the process is kept from running, by how late a timer fires. The timer's thread has no other work, so that load does

@@ -1,6 +1,6 @@
-using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
 
-namespace Lutra.Node.Latency;
+namespace Lutra.Node.Replica.Latency;
 
 /// <summary>The samples of a delay from the last three seconds, in milliseconds. Thread-safe.</summary>
 internal sealed class RecentDelays(Func<long> nowMillis)

@@ -1,4 +1,4 @@
-namespace Lutra.Node.Leases;
+namespace Lutra.Node.Replica.Leases;
 
 /// <summary>A lease that the leader counts down.</summary>
 internal sealed class ActiveLease(long ttlSeconds)

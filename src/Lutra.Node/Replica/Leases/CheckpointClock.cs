@@ -1,7 +1,8 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Reads;
+using Lutra.Node.Model;
 using Lutra.Raft;
 
-namespace Lutra.Node.Leases;
+namespace Lutra.Node.Replica.Leases;
 
 /// <summary>
 /// Counts checkpointed leases down on every member, so that a new leader continues where the last one stopped. That is safe because such a

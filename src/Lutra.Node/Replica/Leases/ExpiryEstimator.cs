@@ -1,10 +1,13 @@
-using Lutra.Keyspace;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Reads;
+using Lutra.Keyspace.Store;
+using Lutra.Node.Model;
 using Lutra.Storage.Files;
 using Lutra.Storage.Scheduling;
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Ahead;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Node.Leases;
+namespace Lutra.Node.Replica.Leases;
 
 /// <summary>Estimates the cost of expired leases, one batch at a time, so that the loop does not wait for the tables. Loop only, except the step.</summary>
 /// <param name="completed">Called on the stage's thread when there is a batch to take.</param>

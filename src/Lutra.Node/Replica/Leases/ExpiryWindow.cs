@@ -1,6 +1,8 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Reads;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 
-namespace Lutra.Node.Leases;
+namespace Lutra.Node.Replica.Leases;
 
 /// <summary>
 /// Limits the expiries that the leader has proposed and the members have not yet applied, as the write window does for clients. Each class

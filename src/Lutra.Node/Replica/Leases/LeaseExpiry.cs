@@ -1,8 +1,13 @@
-using Lutra.Keyspace;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Reads;
+using Lutra.Keyspace.Store;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Model.Reports;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
-namespace Lutra.Node.Leases;
+namespace Lutra.Node.Replica.Leases;
 
 /// <summary>
 /// The leader's countdown of all leases, from their full time to live or from the remaining time that an earlier leader wrote to the log

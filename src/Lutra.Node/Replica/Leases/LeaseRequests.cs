@@ -1,9 +1,11 @@
-using Lutra.Node.Context;
-using Lutra.Node.Inputs;
+using Lutra.Node.Model;
 using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Context;
+using Lutra.Node.Replica.Inputs;
 using Lutra.Raft;
 
-namespace Lutra.Node.Leases;
+namespace Lutra.Node.Replica.Leases;
 
 /// <summary>
 /// Sends lease requests to the leader, all of a step in one frame or with one read index. Lost requests are retried until their deadline;

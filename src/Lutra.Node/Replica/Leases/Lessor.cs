@@ -1,9 +1,13 @@
-using Lutra.Keyspace;
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Context;
+using Lutra.Keyspace.Reads;
+using Lutra.Keyspace.Store;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Context;
 using Lutra.Raft;
 
-namespace Lutra.Node.Leases;
+namespace Lutra.Node.Replica.Leases;
 
 /// <summary>
 /// Follows the leases in the log and, on the leader, answers requests about them and expires them. Only a leader that was confirmed after a

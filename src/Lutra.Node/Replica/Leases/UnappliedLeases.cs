@@ -1,7 +1,7 @@
 using Lutra.Keyspace.Commands;
 using Lutra.Raft;
 
-namespace Lutra.Node.Leases;
+namespace Lutra.Node.Replica.Leases;
 
 /// <summary>
 /// The leases that committed entries will grant or revoke once the applier reaches them. For every other lease the applied state is current,

@@ -1,10 +1,16 @@
 using System.Collections.Immutable;
 using Lutra.Node.Formation;
-using Lutra.Node.Identity;
+using Lutra.Node.Formation.Identity;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Model.Reports;
 using Lutra.Node.Peers;
+using Lutra.Node.Peers.Links;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Context;
 using Lutra.Raft;
 
-namespace Lutra.Node.Loop;
+namespace Lutra.Node.Replica.Loop;
 
 /// <summary>Keeps copies of data directories out of consensus, be they this node's or a peer's. Loop only.</summary>
 internal sealed class IdentityGuard

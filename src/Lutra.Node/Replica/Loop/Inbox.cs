@@ -1,6 +1,6 @@
-using Lutra.Node.Inputs;
+using Lutra.Node.Replica.Inputs;
 
-namespace Lutra.Node.Loop;
+namespace Lutra.Node.Replica.Loop;
 
 /// <summary>
 /// A lock-free queue: many threads post, the loop takes everything at once as a linked list. Bounded by request admission for clients; all

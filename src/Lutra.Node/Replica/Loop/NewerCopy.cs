@@ -1,6 +1,7 @@
+using Lutra.Node.Model.Options;
 using Lutra.Raft;
 
-namespace Lutra.Node.Loop;
+namespace Lutra.Node.Replica.Loop;
 
 /// <summary>
 /// Notices that a majority already serves from directories that are older than this one. The node cannot follow them, and its evidence

@@ -1,20 +1,21 @@
 using System.Diagnostics;
-using Lutra.Node.Context;
-using Lutra.Node.Formation;
-using Lutra.Node.Inputs;
-using Lutra.Node.Latency;
-using Lutra.Node.Leases;
-using Lutra.Node.Members;
+using Lutra.Abstractions.Threading;
+using Lutra.Node.Model.Reports;
 using Lutra.Node.Peers;
 using Lutra.Node.Peers.Links;
-using Lutra.Node.Repair;
-using Lutra.Node.Replication;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Context;
+using Lutra.Node.Replica.Inputs;
+using Lutra.Node.Replica.Latency;
+using Lutra.Node.Replica.Members;
+using Lutra.Node.Replica.Repair;
+using Lutra.Node.Replica.Replication;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Node.Loop;
+namespace Lutra.Node.Replica.Loop;
 
 /// <summary>
 /// The single loop of a node. Takes all waiting inputs (requests, frames, ticks, completed disk writes), passes them to the cluster
@@ -98,7 +99,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
     public PeerConnections Peers => peers;
 
     /// <summary>Null until there is a cluster. Set once, read by any thread.</summary>
-    public Replica? Replica => opener.Replica;
+    public RunningReplica? Replica => opener.Replica;
 
     /// <summary>The repair of this node's corrupt tables; null if no corruption has been found. Loop only.</summary>
     public TableRepair? Repair => opener.Repair;
@@ -367,7 +368,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         Shutdown.Tick(nowMillis);
     }
 
-    private Replica CreateReplica(ReplicaIdentity identity) =>
+    private RunningReplica CreateReplica(ReplicaIdentity identity) =>
         new(new ReplicaContext(context, options, identity, peers, Metrics, Post, Offer), formation, Pauses, TryRepair);
 
     private void BeginRepair(DamagedFileException damage)

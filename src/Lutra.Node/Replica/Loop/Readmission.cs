@@ -1,7 +1,9 @@
-using Lutra.Node.Identity;
+using Lutra.Node.Formation.Identity;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Replica.Context;
 using Lutra.Raft;
 
-namespace Lutra.Node.Loop;
+namespace Lutra.Node.Replica.Loop;
 
 /// <summary>
 /// The way back for a node that runs on an older copy of its directory. It waits outside the cluster for a <see cref="MemberSurvey"/>, and

@@ -1,13 +1,15 @@
-using Lutra.Node.Context;
 using Lutra.Node.Formation;
+using Lutra.Node.Model;
 using Lutra.Node.Peers;
-using Lutra.Node.Repair;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Context;
+using Lutra.Node.Replica.Repair;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 using Lutra.Storage.Log;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Node.Loop;
+namespace Lutra.Node.Replica.Loop;
 
 /// <summary>
 /// Opens the replica as soon as the node belongs to a cluster and its tables are whole. Open tables cannot be replaced, so a repair ends
@@ -15,11 +17,11 @@ namespace Lutra.Node.Loop;
 /// </summary>
 internal sealed class ReplicaOpener(
     NodeContext context, LutraNodeOptions options, ulong origin, FormationDriver formation, PeerConnections peers, Action<Action> post,
-    Func<ReplicaIdentity, Replica> create)
+    Func<ReplicaIdentity, RunningReplica> create)
 {
     // Only moves forward. Invariant: there is a replica exactly while it is Open or OpenWithDamage.
     private Phase phase;
-    private volatile Replica? replica;
+    private volatile RunningReplica? replica;
 
     private enum Phase
     {
@@ -37,7 +39,7 @@ internal sealed class ReplicaOpener(
         Failed,
     }
 
-    public Replica? Replica => replica;
+    public RunningReplica? Replica => replica;
 
     public TableRepair? Repair { get; private set; }
 
@@ -81,7 +83,7 @@ internal sealed class ReplicaOpener(
         // A received state that nothing was written to may not name the members.
         var initial = Repair?.Installed is { Members.Length: > 0 } received ? received : begun.Initial;
         var identity = new ReplicaIdentity(begun.Cluster, formation.Identity.Node, origin, initial, formation.Identity.ClusterStartMillis);
-        Replica opened;
+        RunningReplica opened;
         try
         {
             opened = create(identity);

@@ -1,7 +1,9 @@
+using Lutra.Node.Model;
 using Lutra.Node.Peers;
+using Lutra.Node.Replica.Context;
 using Lutra.Raft;
 
-namespace Lutra.Node.Loop;
+namespace Lutra.Node.Replica.Loop;
 
 /// <summary>Ends the service of a node that is asked to stop, was removed, or yields to another cluster. Loop only.</summary>
 internal sealed class Shutdown(NodeContext context, FormationDriver formation, PeerConnections peers, ReplicaOpener opener)

@@ -1,4 +1,4 @@
-namespace Lutra.Node.Loop;
+namespace Lutra.Node.Replica.Loop;
 
 /// <summary>This node gave up its data to join a cluster. Its host opens the same folder again.</summary>
 internal sealed class YieldedException(string message) : LutraException(LutraError.Stopped, message)

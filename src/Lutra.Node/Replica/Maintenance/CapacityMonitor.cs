@@ -1,12 +1,14 @@
 using System.Collections.Immutable;
-using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
-using Lutra.Node.Context;
-using Lutra.Node.Peers;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Model.Reports;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Context;
 using Lutra.Node.Watches;
 using Lutra.Raft;
 
-namespace Lutra.Node.Maintenance;
+namespace Lutra.Node.Replica.Maintenance;
 
 /// <summary>Warns of unbounded history and of limits that are nearly reached, for the log, the status and the doctor. Loop only.</summary>
 internal sealed class CapacityMonitor(ReplicaContext context, ReplicaStorage storage, RaftNode raft, WatchHub watches, HistoryAges history)

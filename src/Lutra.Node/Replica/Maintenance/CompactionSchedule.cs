@@ -1,4 +1,4 @@
-namespace Lutra.Node.Maintenance;
+namespace Lutra.Node.Replica.Maintenance;
 
 /// <summary>
 /// Decides when the leader compacts and up to which revision, by etcd's rules. With a period: as soon as a revision is that old, and then

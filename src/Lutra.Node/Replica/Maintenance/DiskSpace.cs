@@ -2,7 +2,7 @@ using Lutra.Storage.Files;
 using Lutra.Storage.Log;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Node.Maintenance;
+namespace Lutra.Node.Replica.Maintenance;
 
 /// <summary>
 /// Whether the disk has space for more data. Writes that enlarge the store end while there is still room to flush and merge tables, so that

@@ -1,7 +1,8 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Store;
+using Lutra.Node.Model;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Node.Maintenance;
+namespace Lutra.Node.Replica.Maintenance;
 
 /// <summary>
 /// While the disk or the quota is short of space, drops everything that was compacted. Regular merges tolerate a share of garbage, and do

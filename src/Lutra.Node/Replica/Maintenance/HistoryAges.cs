@@ -1,9 +1,9 @@
-using Lutra.Keyspace;
-using Lutra.Node.Context;
-using Lutra.Node.Peers;
+using Lutra.Keyspace.Store;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Context;
 using Lutra.Raft;
 
-namespace Lutra.Node.Maintenance;
+namespace Lutra.Node.Replica.Maintenance;
 
 /// <summary>
 /// Tracks how old the revisions and the last compaction are. The ages are saved for the next start and sent to other members, which may

@@ -1,7 +1,7 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Store;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Node.Maintenance;
+namespace Lutra.Node.Replica.Maintenance;
 
 /// <summary>Keeps the estimate of the history's size current, and applies its limit. Loop only, unless noted.</summary>
 internal sealed class HistorySize(LutraNodeOptions options, TableStore tables, KeyspaceStore keyspace, HistoryAges ages)

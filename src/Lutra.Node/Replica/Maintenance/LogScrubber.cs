@@ -3,7 +3,7 @@ using Lutra.Storage.Files;
 using Lutra.Storage.Log;
 using Lutra.Storage.Scheduling;
 
-namespace Lutra.Node.Maintenance;
+namespace Lutra.Node.Replica.Maintenance;
 
 /// <summary>Reads the log once a round, as much at a time as it is allowed to, because reading checks it.</summary>
 internal sealed class LogScrubber(ReplicatedLog log, IScheduler scheduler) : IStage

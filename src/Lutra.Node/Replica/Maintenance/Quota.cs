@@ -1,7 +1,8 @@
 using Lutra.Keyspace.Commands;
+using Lutra.Node.Model;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Node.Maintenance;
+namespace Lutra.Node.Replica.Maintenance;
 
 /// <summary>
 /// The operator's limit for tables and memtables. Beyond it a leader refuses writes that need space. Loop only.

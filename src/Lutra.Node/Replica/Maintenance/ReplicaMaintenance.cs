@@ -1,12 +1,12 @@
-using Lutra.Node.Comparison;
-using Lutra.Node.Context;
-using Lutra.Node.Loop;
-using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Comparison;
+using Lutra.Node.Replica.Context;
+using Lutra.Node.Replica.Maintenance.Quotas;
 using Lutra.Node.Watches;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 
-namespace Lutra.Node.Maintenance;
+namespace Lutra.Node.Replica.Maintenance;
 
 /// <summary>
 /// Looks after the stored data: monitors disk space, scrubs the files, and compares the data with other members.

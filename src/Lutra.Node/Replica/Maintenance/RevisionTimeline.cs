@@ -1,6 +1,6 @@
-using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
 
-namespace Lutra.Node.Maintenance;
+namespace Lutra.Node.Replica.Maintenance;
 
 /// <summary>Samples of the store's revision over one retention period. Times are milliseconds on the monotonic clock.</summary>
 internal sealed class RevisionTimeline(TimeSpan period)

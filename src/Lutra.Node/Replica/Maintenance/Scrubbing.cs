@@ -1,6 +1,8 @@
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Node.Maintenance;
+namespace Lutra.Node.Replica.Maintenance;
 
 /// <summary>
 /// Lets the scrubbers read the tables and the log at a gentle rate, and pauses ten times as long as a round took, so that it costs little.

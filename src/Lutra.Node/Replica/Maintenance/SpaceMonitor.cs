@@ -1,10 +1,13 @@
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Context;
+using Lutra.Node.Model;
 using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Context;
+using Lutra.Node.Replica.Maintenance.Quotas;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 
-namespace Lutra.Node.Maintenance;
+namespace Lutra.Node.Replica.Maintenance;
 
 /// <summary>
 /// Reports to peers whether this node's disk and quota have space, and delays or refuses writes if this node or a majority has none.

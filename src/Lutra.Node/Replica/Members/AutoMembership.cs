@@ -1,9 +1,10 @@
-using Lutra.Node.Context;
 using Lutra.Node.Formation;
-using Lutra.Node.Peers;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Context;
 using Lutra.Raft;
 
-namespace Lutra.Node.Members;
+namespace Lutra.Node.Replica.Members;
 
 /// <summary>
 /// Automatic membership at a member. The leader removes members that lost their data or are no longer listed, and demotes absent voters.

@@ -1,7 +1,7 @@
 using Lutra.Node.Peers;
 using Lutra.Raft;
 
-namespace Lutra.Node.Members;
+namespace Lutra.Node.Replica.Members;
 
 /// <summary>
 /// Proposes a change of voters only after a majority of the old and of the new voters has stored an entry that was appended for this

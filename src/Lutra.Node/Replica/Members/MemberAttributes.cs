@@ -1,7 +1,8 @@
-using Lutra.Node.Peers;
+using Lutra.Node.Model;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
-namespace Lutra.Node.Members;
+namespace Lutra.Node.Replica.Members;
 
 /// <summary>Keeps the <see cref="MemberUrls"/> of members in step with what their nodes announce. Has no side effects.</summary>
 internal static class MemberAttributes

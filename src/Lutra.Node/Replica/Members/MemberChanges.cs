@@ -1,7 +1,10 @@
+using Lutra.Abstractions.Values;
+using Lutra.Node.Model;
 using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
-namespace Lutra.Node.Members;
+namespace Lutra.Node.Replica.Members;
 
 /// <summary>
 /// Runs membership changes at the leader, one at a time and in order. Each is answered once it is committed and no longer joint. Transfers

@@ -1,6 +1,6 @@
 using Lutra.Raft;
 
-namespace Lutra.Node.Members;
+namespace Lutra.Node.Replica.Members;
 
 /// <summary>The result of planning a membership change: new members, nothing to do, or a refusal.</summary>
 /// <param name="Target">The members to propose; null if there is nothing to do or the change is refused.</param>

@@ -1,9 +1,11 @@
 using System.Globalization;
+using Lutra.Abstractions.Values;
 using Lutra.Node.Formation;
-using Lutra.Node.Peers;
+using Lutra.Node.Model;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
-namespace Lutra.Node.Members;
+namespace Lutra.Node.Replica.Members;
 
 /// <summary>
 /// The rules for membership changes that concern ids and addresses. The Raft core checks voters and majorities. Has no side effects.

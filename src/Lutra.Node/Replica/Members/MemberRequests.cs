@@ -1,10 +1,12 @@
-using Lutra.Node.Context;
 using Lutra.Node.Formation;
-using Lutra.Node.Inputs;
+using Lutra.Node.Model;
 using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Context;
+using Lutra.Node.Replica.Inputs;
 using Lutra.Raft;
 
-namespace Lutra.Node.Members;
+namespace Lutra.Node.Replica.Members;
 
 /// <summary>
 /// Sends membership changes of this node's clients to the leader. All changes are idempotent, so unanswered ones are retried until their

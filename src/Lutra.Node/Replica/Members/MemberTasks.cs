@@ -1,8 +1,11 @@
+using Lutra.Abstractions.Values;
 using Lutra.Node.Formation;
+using Lutra.Node.Model;
 using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
-namespace Lutra.Node.Members;
+namespace Lutra.Node.Replica.Members;
 
 /// <summary>
 /// Membership changes that a leader makes by itself, one at a time and after those of clients: assigns nodes to members that were added for

@@ -1,8 +1,8 @@
-using Lutra.Node.Formation;
-using Lutra.Node.Inputs;
 using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Inputs;
 
-namespace Lutra.Node.Members;
+namespace Lutra.Node.Replica.Members;
 
 /// <summary>
 /// The request of a node that wants to join. Only refusals are sent back: the node learns of its admission from the committed

@@ -1,11 +1,12 @@
-using Lutra.Node.Context;
-using Lutra.Node.Latency;
-using Lutra.Node.Maintenance;
-using Lutra.Node.Replication;
-using Lutra.Node.State;
+using Lutra.Node.Model;
+using Lutra.Node.Replica.Context;
+using Lutra.Node.Replica.Latency;
+using Lutra.Node.Replica.Maintenance;
+using Lutra.Node.Replica.Replication;
+using Lutra.Node.Replica.State;
 using Lutra.Raft;
 
-namespace Lutra.Node.Placement;
+namespace Lutra.Node.Replica.Placement;
 
 /// <summary>
 /// Gathers the facts for the <see cref="LeadershipPolicy"/>, and starts the transfers that it decides on. Elections ignore the policy, so

@@ -1,7 +1,7 @@
-using Lutra.Node.Latency;
+using Lutra.Node.Replica.Latency;
 using Lutra.Raft;
 
-namespace Lutra.Node.Placement;
+namespace Lutra.Node.Replica.Placement;
 
 /// <summary>Decides whether a leader transfers leadership, and to whom (docs/design/decisions/leadership.md). A pure function.</summary>
 internal static class LeadershipPolicy

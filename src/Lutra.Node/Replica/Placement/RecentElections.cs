@@ -1,6 +1,7 @@
+using Lutra.Node.Model;
 using Lutra.Raft;
 
-namespace Lutra.Node.Placement;
+namespace Lutra.Node.Replica.Placement;
 
 /// <summary>
 /// Counts the elections of the last 15 minutes for <c>lutra doctor</c>. Leaves out the first leader that this process sees, and the

@@ -1,10 +1,10 @@
-using Lutra.Node.Context;
+using Lutra.Node.Replica.Context;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 using Lutra.Storage.Log;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Node.Repair;
+namespace Lutra.Node.Replica.Repair;
 
 /// <summary>What must replace the damaged tables of a folder so that nothing is lost that this node has acknowledged.</summary>
 /// <param name="AtLeast">The state must contain the log up to here: the rest is in this node's log.</param>

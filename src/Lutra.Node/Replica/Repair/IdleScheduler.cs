@@ -1,6 +1,6 @@
 using Lutra.Storage.Scheduling;
 
-namespace Lutra.Node.Repair;
+namespace Lutra.Node.Replica.Repair;
 
 /// <summary>Runs no stages: tables and a log opened with it are only read, and new data stays in memory.</summary>
 internal sealed class IdleScheduler : IScheduler

@@ -1,10 +1,10 @@
-using Lutra.Node.Context;
-using Lutra.Node.Loop;
 using Lutra.Node.Peers;
-using Lutra.Node.Transfer;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Context;
+using Lutra.Node.Replica.Transfer;
 using Lutra.Raft;
 
-namespace Lutra.Node.Repair;
+namespace Lutra.Node.Replica.Repair;
 
 /// <summary>Gets a whole state from another member, and tries the next one if a member cannot give it. Loop only.</summary>
 internal sealed class StateFetch : IDisposable

@@ -1,7 +1,7 @@
 using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Node.Repair;
+namespace Lutra.Node.Replica.Repair;
 
 /// <summary>The stage that replaces the tables while the node's replica is not open.</summary>
 /// <param name="prepare">Called before the first step.</param>

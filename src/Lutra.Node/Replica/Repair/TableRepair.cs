@@ -1,12 +1,13 @@
-using Lutra.Node.Context;
-using Lutra.Node.Loop;
+using Lutra.Node.Model;
 using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Context;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 using Lutra.Storage.Log;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Node.Repair;
+namespace Lutra.Node.Replica.Repair;
 
 /// <summary>
 /// Replaces this node's tables by the state of another member. Log, term and vote stay, so nothing that the node promised is lost: the log

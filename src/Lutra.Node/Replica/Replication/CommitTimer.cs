@@ -1,6 +1,7 @@
+using Lutra.Node.Model.Reports;
 using Lutra.Raft;
 
-namespace Lutra.Node.Replication;
+namespace Lutra.Node.Replica.Replication;
 
 /// <summary>Measures on a leader how long entries take until they are committed, one sample per batch. Loop only.</summary>
 internal sealed class CommitTimer(NodeMetrics measures)

@@ -1,7 +1,7 @@
-using Lutra.Node.Context;
+using Lutra.Node.Replica.Context;
 using Lutra.Raft;
 
-namespace Lutra.Node.Replication;
+namespace Lutra.Node.Replica.Replication;
 
 /// <summary>
 /// The committed entries that this node applies before its own log has them (docs/design/decisions/slow-disks.md). Keeps the other files

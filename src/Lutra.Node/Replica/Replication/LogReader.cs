@@ -3,7 +3,7 @@ using Lutra.Storage.Files;
 using Lutra.Storage.Log;
 using Lutra.Storage.Scheduling;
 
-namespace Lutra.Node.Replication;
+namespace Lutra.Node.Replica.Replication;
 
 /// <summary>Reads entries that are no longer in memory, for followers that are behind, without blocking the loop.</summary>
 internal sealed class LogReader(ReplicatedLog log, IScheduler scheduler, Action<NodeId, LogIndex, IReadOnlyList<Entry>> read) : IStage

@@ -1,8 +1,7 @@
-using Lutra.Node.Context;
-using Lutra.Node.Loop;
+using Lutra.Node.Replica.Context;
 using Lutra.Raft;
 
-namespace Lutra.Node.Replication;
+namespace Lutra.Node.Replica.Replication;
 
 /// <summary>
 /// Gets rid of damaged segments of the log. Their entries are applied from memory, so a flush makes them unnecessary. Loop only.

@@ -1,11 +1,13 @@
-using Lutra.Node.Apply;
-using Lutra.Node.Context;
+using Lutra.Node.Model.Reports;
 using Lutra.Node.Peers;
-using Lutra.Node.Transfer;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Apply;
+using Lutra.Node.Replica.Context;
+using Lutra.Node.Replica.Transfer;
 using Lutra.Raft;
 using Lutra.Storage.Log;
 
-namespace Lutra.Node.Replication;
+namespace Lutra.Node.Replica.Replication;
 
 /// <summary>
 /// Drives the Raft core: feeds it ticks, messages and completed writes, and carries out its output on the log, the peer connections and

@@ -1,7 +1,8 @@
-using Lutra.Node.Context;
+using Lutra.Node.Model;
+using Lutra.Node.Replica.Context;
 using Lutra.Raft;
 
-namespace Lutra.Node.Replication;
+namespace Lutra.Node.Replica.Replication;
 
 /// <summary>
 /// Truncates the log up to what the tables contain, except for what a leader's followers still need: the entries after a state that is being

@@ -1,6 +1,8 @@
+using Lutra.Node.Model;
+using Lutra.Node.Model.Reports;
 using Lutra.Raft;
 
-namespace Lutra.Node.Replication;
+namespace Lutra.Node.Replica.Replication;
 
 /// <summary>Role, term and leader as the Raft core last reported them, in the form in which other threads and clients see them.</summary>
 internal sealed class ReplicaStatus(RaftNode raft, ClusterId cluster, NodeClock clock)

@@ -1,7 +1,7 @@
-using Lutra.Node.Apply;
+using Lutra.Node.Replica.Apply;
 using Lutra.Raft;
 
-namespace Lutra.Node.Replication;
+namespace Lutra.Node.Replica.Replication;
 
 /// <summary>What <see cref="LogReplication"/> produces. Raised on the loop.</summary>
 /// <param name="Committed">Entries are committed, in log order. They may not be durable here yet.</param>

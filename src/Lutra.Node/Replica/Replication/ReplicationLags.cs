@@ -1,8 +1,8 @@
-using Lutra.Node.Context;
-using Lutra.Node.Transfer;
+using Lutra.Node.Replica.Context;
+using Lutra.Node.Replica.Transfer;
 using Lutra.Raft;
 
-namespace Lutra.Node.Replication;
+namespace Lutra.Node.Replica.Replication;
 
 /// <summary>Tracks for how long a leader's followers have been behind, and which log entries they still need. Loop only.</summary>
 internal sealed class ReplicationLags(ReplicaContext context, RaftNode raft, Transfers transfers)

@@ -1,8 +1,9 @@
-using Lutra.Node.Loop;
+using Lutra.Node.Model;
+using Lutra.Node.Replica.Context;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 
-namespace Lutra.Node.Replication;
+namespace Lutra.Node.Replica.Replication;
 
 /// <summary>
 /// Detects a disk that accepts writes but does not complete them, and stops the node once the others have gone on without it for 20 s

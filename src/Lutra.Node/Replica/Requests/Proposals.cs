@@ -1,12 +1,14 @@
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Apply;
-using Lutra.Node.Context;
-using Lutra.Node.Inputs;
-using Lutra.Node.Maintenance;
+using Lutra.Node.Model;
 using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Apply;
+using Lutra.Node.Replica.Context;
+using Lutra.Node.Replica.Inputs;
+using Lutra.Node.Replica.Maintenance;
 using Lutra.Raft;
 
-namespace Lutra.Node.Requests;
+namespace Lutra.Node.Replica.Requests;
 
 /// <summary>
 /// Sends writes to the leader: appends them here, forwards them, or holds them for a while if no leader is known. A write is sent again

@@ -1,8 +1,9 @@
-using Lutra.Node.Context;
-using Lutra.Node.Inputs;
+using Lutra.Node.Model;
+using Lutra.Node.Replica.Context;
+using Lutra.Node.Replica.Inputs;
 using Lutra.Raft;
 
-namespace Lutra.Node.Requests;
+namespace Lutra.Node.Replica.Requests;
 
 /// <summary>
 /// Linearizable reads. All reads that arrive during a step share one read index and wait until this node has applied it. Refused requests

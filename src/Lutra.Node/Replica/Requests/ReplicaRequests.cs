@@ -1,14 +1,14 @@
-using Lutra.Node.Context;
 using Lutra.Node.Formation;
-using Lutra.Node.Inputs;
-using Lutra.Node.Leases;
-using Lutra.Node.Maintenance;
-using Lutra.Node.Members;
-using Lutra.Node.Peers;
-using Lutra.Node.State;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Context;
+using Lutra.Node.Replica.Inputs;
+using Lutra.Node.Replica.Leases;
+using Lutra.Node.Replica.Maintenance;
+using Lutra.Node.Replica.Members;
+using Lutra.Node.Replica.State;
 using Lutra.Raft;
 
-namespace Lutra.Node.Requests;
+namespace Lutra.Node.Replica.Requests;
 
 /// <summary>
 /// All requests that need the leader: those of this node's clients on their way to it, and at the leader those that followers forwarded.

@@ -1,6 +1,6 @@
 using Lutra.Raft;
 
-namespace Lutra.Node.State;
+namespace Lutra.Node.Replica.State;
 
 /// <summary>Measures in ticks how far this node is behind with applying committed entries, or with flushing them. Loop only.</summary>
 /// <param name="millisMax">Beyond this delay the node has failed or is catching up, and others should not wait for it.</param>

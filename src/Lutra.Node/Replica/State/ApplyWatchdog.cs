@@ -1,7 +1,7 @@
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Node.State;
+namespace Lutra.Node.Replica.State;
 
 /// <summary>
 /// Detects an applier that has work and makes no progress. Counts ticks, so that a paused process does not blame its applier. Loop only.

@@ -1,7 +1,8 @@
 using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
-namespace Lutra.Node.State;
+namespace Lutra.Node.Replica.State;
 
 /// <summary>Tells other members how far this node is behind (<see cref="LagFrame"/>), and keeps their recent reports. Loop only.</summary>
 internal sealed class MemberLags(RaftNode raft, PeerConnections peers, LutraNodeOptions options)

@@ -1,6 +1,6 @@
 using Lutra.Storage.Scheduling;
 
-namespace Lutra.Node.State;
+namespace Lutra.Node.Replica.State;
 
 /// <summary>
 /// Measures how long client requests wait for the thread pool before the loop sees them, by passing through the pool's queue as often as a

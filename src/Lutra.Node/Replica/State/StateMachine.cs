@@ -1,15 +1,16 @@
-using Lutra.Keyspace;
-using Lutra.Node.Apply;
-using Lutra.Node.Context;
-using Lutra.Node.Leases;
-using Lutra.Node.Peers;
+using Lutra.Keyspace.Store;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Apply;
+using Lutra.Node.Replica.Context;
+using Lutra.Node.Replica.Leases;
 using Lutra.Node.Watches;
 using Lutra.Raft;
 using Lutra.Storage.Log;
 using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Ahead;
 
-namespace Lutra.Node.State;
+namespace Lutra.Node.Replica.State;
 
 /// <summary>
 /// Everything that follows from committed entries: the keyspace and its applier, watches, tokens and leases. Loop only, unless noted.

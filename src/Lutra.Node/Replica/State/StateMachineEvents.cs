@@ -1,7 +1,7 @@
-using Lutra.Node.Apply;
+using Lutra.Node.Replica.Apply;
 using Lutra.Raft;
 
-namespace Lutra.Node.State;
+namespace Lutra.Node.Replica.State;
 
 /// <summary>What <see cref="StateMachine"/> reports.</summary>
 /// <param name="Applied">Readers see everything up to this index. Raised on the loop.</param>

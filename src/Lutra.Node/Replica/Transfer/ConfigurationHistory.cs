@@ -1,6 +1,6 @@
 using Lutra.Raft;
 
-namespace Lutra.Node.Transfer;
+namespace Lutra.Node.Replica.Transfer;
 
 /// <summary>
 /// The configurations applied since this node's start, with their indexes. A state transfer needs the configuration at its index.

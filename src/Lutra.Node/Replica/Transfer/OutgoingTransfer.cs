@@ -1,10 +1,10 @@
-using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 using Lutra.Storage.Checksums;
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Node.Transfer;
+namespace Lutra.Node.Replica.Transfer;
 
 /// <summary>
 /// A state being sent to one member. The loop may end the transfer while the sender's stage reads; the tables are then released after that

@@ -1,4 +1,4 @@
-namespace Lutra.Node.Transfer;
+namespace Lutra.Node.Replica.Transfer;
 
 /// <summary>A part of one file of a transfer.</summary>
 internal readonly record struct Chunk(int File, long OffsetBytes, int LengthBytes);

@@ -1,6 +1,6 @@
 using Lutra.Raft;
 
-namespace Lutra.Node.Transfer;
+namespace Lutra.Node.Replica.Transfer;
 
 /// <summary>
 /// Delays the next transfer to a member after one has failed at either disk. The pause grows with the bytes that were sent in vain, and

@@ -1,8 +1,8 @@
-using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 using Lutra.Storage.Scheduling;
 
-namespace Lutra.Node.Transfer;
+namespace Lutra.Node.Replica.Transfer;
 
 /// <param name="Wake">The stage has work.</param>
 /// <param name="Send">Sends a frame; loop only.</param>

@@ -1,9 +1,10 @@
-using Lutra.Node.Peers;
+using Lutra.Node.Model;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 using Lutra.Storage.Scheduling;
 
-namespace Lutra.Node.Transfer;
+namespace Lutra.Node.Replica.Transfer;
 
 /// <summary>
 /// Receives a state from the leader: requests it piece by piece, writes and verifies the files on a stage of its own, and reports them when

@@ -1,10 +1,13 @@
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Node.Transfer;
+namespace Lutra.Node.Replica.Transfer;
 
 /// <summary>
 /// Sends the state to followers that need entries no longer in the log. Tables are immutable, so writes continue meanwhile. Files are read

@@ -1,11 +1,12 @@
-using Lutra.Node.Apply;
-using Lutra.Node.Context;
-using Lutra.Node.Loop;
-using Lutra.Node.Peers;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Reports;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Apply;
+using Lutra.Node.Replica.Context;
 using Lutra.Raft;
 using Lutra.Storage.Log;
 
-namespace Lutra.Node.Transfer;
+namespace Lutra.Node.Replica.Transfer;
 
 /// <summary>
 /// State transfers in both directions. Installing a state needs the files and the core's offer, which may arrive in either order. Loop

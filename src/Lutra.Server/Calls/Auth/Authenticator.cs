@@ -1,7 +1,9 @@
 using Lutra.Keyspace.Auth;
-using Lutra.Node;
+using Lutra.Keyspace.Model;
 using Lutra.Node.Admission;
 using Lutra.Node.Api;
+using Lutra.Node.Api.Audit;
+using Lutra.Node.Model;
 using Lutra.Server.Auth;
 using Lutra.Server.Calls.Auth.Workloads;
 using Lutra.Server.Transport.Tls;

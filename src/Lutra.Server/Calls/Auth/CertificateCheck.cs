@@ -1,5 +1,5 @@
-using Lutra.Node;
-using Lutra.Protocol;
+using Lutra.Node.Model.Options;
+using Lutra.Protocol.Http;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Transport.Tls;
 using Microsoft.AspNetCore.Http;

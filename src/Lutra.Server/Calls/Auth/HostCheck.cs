@@ -1,6 +1,7 @@
 using System.Net;
-using Lutra.Node;
-using Lutra.Protocol;
+using Lutra.Abstractions;
+using Lutra.Node.Model.Options;
+using Lutra.Protocol.Http;
 using Lutra.Server.Calls.Errors;
 using Microsoft.AspNetCore.Http;
 

@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Lutra.Server.Auth;
-using Lutra.Server.Options;
 
 namespace Lutra.Server.Calls.Auth;
 

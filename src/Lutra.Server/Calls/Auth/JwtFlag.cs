@@ -1,7 +1,7 @@
 using Lutra.Server.Auth;
-using Lutra.Server.Etcd;
+using Lutra.Server.Options;
 
-namespace Lutra.Server.Options;
+namespace Lutra.Server.Calls.Auth;
 
 /// <summary>The value of <c>--auth-token</c>.</summary>
 internal static class JwtFlag

@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Lutra.Server.Auth;
 using Lutra.Tls;
 
-namespace Lutra.Server.Options;
+namespace Lutra.Server.Calls.Auth;
 
 /// <summary>Signs tokens and verifies signatures. Thread-safe.</summary>
 internal sealed class JwtKey : IDisposable

@@ -1,4 +1,4 @@
-using Lutra.Protocol;
+using Lutra.Protocol.Http;
 using Microsoft.AspNetCore.Http;
 
 namespace Lutra.Server.Calls.Errors;

@@ -1,4 +1,4 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Model;
 
 namespace Lutra.Server.Calls.Results;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
-using Lutra.Keyspace;
+using Lutra.Keyspace.Ranges;
+using Lutra.Keyspace.Reads;
 using Lutra.Server.Transport.Http2;
 
 namespace Lutra.Server.Calls.Results;

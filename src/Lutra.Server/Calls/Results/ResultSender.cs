@@ -1,6 +1,6 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Model;
 using Lutra.Node.Admission;
-using Lutra.Node.Api;
+using Lutra.Node.Api.Results;
 
 namespace Lutra.Server.Calls.Results;
 

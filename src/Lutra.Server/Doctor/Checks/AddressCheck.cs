@@ -1,6 +1,6 @@
 using System.Net;
-using Lutra.Node;
-using Lutra.Protocol;
+using Lutra.Node.Model;
+using Lutra.Protocol.Operators;
 
 namespace Lutra.Server.Doctor.Checks;
 

@@ -1,7 +1,8 @@
-using Lutra.Node;
-using Lutra.Node.Api;
-using Lutra.Protocol;
-using Lutra.Server.Logging;
+using Lutra.Abstractions.Values;
+using Lutra.Node.Api.Reports;
+using Lutra.Node.Model.Options;
+using Lutra.Protocol.Operators;
+using Lutra.Server.Text;
 using static Lutra.Server.Doctor.ClusterView;
 
 namespace Lutra.Server.Doctor.Checks;

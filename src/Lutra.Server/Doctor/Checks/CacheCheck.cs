@@ -1,6 +1,6 @@
-using Lutra.Node;
-using Lutra.Protocol;
-using Lutra.Server.Logging;
+using Lutra.Node.Model.Options;
+using Lutra.Protocol.Operators;
+using Lutra.Server.Text;
 
 namespace Lutra.Server.Doctor.Checks;
 

@@ -1,5 +1,5 @@
-using Lutra.Node;
-using Lutra.Protocol;
+using Lutra.Node.Model.Options;
+using Lutra.Protocol.Operators;
 
 namespace Lutra.Server.Doctor.Checks;
 

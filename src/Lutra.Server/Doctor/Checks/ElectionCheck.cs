@@ -1,6 +1,6 @@
-using Lutra.Node;
-using Lutra.Node.Placement;
-using Lutra.Protocol;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Replica.Placement;
+using Lutra.Protocol.Operators;
 
 namespace Lutra.Server.Doctor.Checks;
 

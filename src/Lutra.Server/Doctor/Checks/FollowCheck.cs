@@ -1,8 +1,11 @@
 using System.Globalization;
-using Lutra.Keyspace.Following;
-using Lutra.Node;
-using Lutra.Node.Api;
-using Lutra.Protocol;
+using Lutra.Keyspace.Model;
+using Lutra.Node.Api.Reports;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Model.Reports;
+using Lutra.Protocol.Cluster;
+using Lutra.Protocol.Operators;
+using Lutra.Server.Text;
 
 namespace Lutra.Server.Doctor.Checks;
 
@@ -210,7 +213,7 @@ internal static class FollowCheck
         if (running.Length == 0)
             yield break;
         var lost = running.Max(seen => seen.SourceRevision) - state.FinalRevision;
-        var advice = (lost > 0 ? $"It has {Logging.Figures.Count(lost.Value, "revision")} that this cluster never received. " : "")
+        var advice = (lost > 0 ? $"It has {Figures.Count(lost.Value, "revision")} that this cluster never received. " : "")
             + (running.FirstOrDefault(seen => seen.Failure is not null) is { } refused
                 ? $"It can be neither checked nor frozen: {refused.Failure} "
                 : "")

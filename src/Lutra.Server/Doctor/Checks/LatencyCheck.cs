@@ -1,5 +1,6 @@
-using Lutra.Node;
-using Lutra.Protocol;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Model.Reports;
+using Lutra.Protocol.Operators;
 
 namespace Lutra.Server.Doctor.Checks;
 

@@ -1,4 +1,4 @@
-using Lutra.Protocol;
+using Lutra.Protocol.Operators;
 
 namespace Lutra.Server.Doctor.Checks;
 

@@ -1,6 +1,6 @@
-using Lutra.Node;
-using Lutra.Node.Api;
-using Lutra.Protocol;
+using Lutra.Node.Api.Reports;
+using Lutra.Node.Model.Options;
+using Lutra.Protocol.Operators;
 
 namespace Lutra.Server.Doctor.Checks;
 

@@ -1,6 +1,8 @@
-using Lutra.Node;
-using Lutra.Protocol;
-using Lutra.Server.Logging;
+using Lutra.Abstractions.Values;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Model.Reports;
+using Lutra.Protocol.Operators;
+using Lutra.Server.Text;
 
 namespace Lutra.Server.Doctor.Checks;
 

@@ -1,5 +1,6 @@
-using Lutra.Node.Api;
-using Lutra.Protocol;
+using Lutra.Node.Api.Reports;
+using Lutra.Node.Model.Reports;
+using Lutra.Protocol.Operators;
 
 namespace Lutra.Server.Doctor.Checks;
 

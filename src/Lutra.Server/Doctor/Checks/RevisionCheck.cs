@@ -1,5 +1,5 @@
-using Lutra.Keyspace.Snapshots;
-using Lutra.Protocol;
+using Lutra.Keyspace.Model;
+using Lutra.Protocol.Operators;
 
 namespace Lutra.Server.Doctor.Checks;
 

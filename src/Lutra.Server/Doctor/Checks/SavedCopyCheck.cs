@@ -1,5 +1,6 @@
-using Lutra.Node.Api;
-using Lutra.Protocol;
+using Lutra.Node.Api.Handlers;
+using Lutra.Node.Api.Reports;
+using Lutra.Protocol.Operators;
 
 namespace Lutra.Server.Doctor.Checks;
 

@@ -1,7 +1,7 @@
-using Lutra.Node;
-using Lutra.Node.Api;
-using Lutra.Protocol;
-using Lutra.Server.Logging;
+using Lutra.Node.Api.Reports;
+using Lutra.Node.Model.Options;
+using Lutra.Protocol.Operators;
+using Lutra.Server.Text;
 using Lutra.Tls;
 
 namespace Lutra.Server.Doctor.Checks;

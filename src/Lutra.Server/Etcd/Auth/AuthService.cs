@@ -2,7 +2,7 @@ using System.Text;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Lutra.Keyspace.Auth;
-using Lutra.Protocol;
+using Lutra.Protocol.Etcd;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Wire;

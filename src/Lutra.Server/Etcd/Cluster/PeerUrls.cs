@@ -1,5 +1,6 @@
-using Lutra.Node;
-using Lutra.Protocol;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
+using Lutra.Protocol.Etcd;
 using Lutra.Server.Etcd.Grpc;
 
 namespace Lutra.Server.Etcd.Cluster;

@@ -6,7 +6,7 @@ using System.Text;
 using System.Text.Json;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
-using Lutra.Protocol;
+using Lutra.Protocol.Etcd;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Transport.Port;
 

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Text.Json;
 using Google.Protobuf.Reflection;
-using Lutra.Protocol;
+using Lutra.Protocol.Etcd;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Metrics;
 using Lutra.Server.Transport.Port;

@@ -1,4 +1,4 @@
-using Lutra.Protocol;
+using Lutra.Protocol.Etcd;
 using Lutra.Server.Calls.Errors;
 
 namespace Lutra.Server.Etcd.Grpc;

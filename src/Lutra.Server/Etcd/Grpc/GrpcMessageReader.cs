@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using Lutra.Node.Admission;
-using Lutra.Protocol;
+using Lutra.Protocol.Etcd;
 using Lutra.Server.Metrics;
 using Lutra.Server.Transport.Http2;
 

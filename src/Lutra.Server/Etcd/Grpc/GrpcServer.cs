@@ -1,5 +1,6 @@
 using System.Globalization;
-using Lutra.Protocol;
+using Lutra.Protocol.Etcd;
+using Lutra.Protocol.Http;
 using Lutra.Server.Calls;
 using Lutra.Server.Transport.Http2;
 using Lutra.Server.Transport.Http2.Hpack;

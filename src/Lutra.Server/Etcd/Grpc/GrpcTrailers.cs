@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
-using Lutra.Protocol;
+using Lutra.Protocol.Etcd;
+using Lutra.Protocol.Http;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Transport.Http2.Hpack;
 

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Compression;
 using System.IO.Pipelines;
-using Lutra.Protocol;
+using Lutra.Protocol.Etcd;
 using Lutra.Server.Transport.Http2;
 
 namespace Lutra.Server.Etcd.Grpc;

@@ -1,4 +1,4 @@
-using Lutra.Protocol;
+using Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Etcd.Grpc;
 

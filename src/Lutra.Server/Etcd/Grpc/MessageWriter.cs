@@ -1,5 +1,5 @@
 using System.Buffers;
-using Lutra.Protocol;
+using Lutra.Protocol.Etcd;
 using Lutra.Server.Calls.Results;
 
 namespace Lutra.Server.Etcd.Grpc;

@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Lutra.Protocol;
+using Lutra.Protocol.Etcd;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Etcd.Grpc;
 using Pb = Lutra.Protocol.Etcd;

@@ -1,5 +1,5 @@
 using System.Buffers;
-using Lutra.Keyspace;
+using Lutra.Keyspace.Model;
 using Lutra.Server.Calls.Results;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Wire;

@@ -1,7 +1,7 @@
 using Lutra.Keyspace.Commands;
 using Lutra.Node.Admission;
-using Lutra.Node.Api;
-using Lutra.Protocol;
+using Lutra.Node.Api.Results;
+using Lutra.Protocol.Etcd;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Results;
 using Lutra.Server.Etcd.Grpc;

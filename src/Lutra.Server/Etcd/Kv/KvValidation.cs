@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Lutra.Protocol;
+using Lutra.Protocol.Etcd;
 using Lutra.Server.Etcd.Grpc;
 
 namespace Lutra.Server.Etcd.Kv;

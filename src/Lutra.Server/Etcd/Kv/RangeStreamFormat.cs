@@ -1,4 +1,4 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Model;
 using Lutra.Server.Calls.Results;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Wire;

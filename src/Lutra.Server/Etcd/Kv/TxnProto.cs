@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Lutra.Keyspace;
+using Lutra.Keyspace.Model;
 using Lutra.Server.Etcd.Wire;
 
 namespace Lutra.Server.Etcd.Kv;

@@ -1,6 +1,6 @@
 using System.Buffers;
 using Google.Protobuf;
-using Lutra.Keyspace;
+using Lutra.Keyspace.Model;
 using Lutra.Server.Calls.Results;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Wire;

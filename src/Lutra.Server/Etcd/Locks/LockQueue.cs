@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Lutra.Protocol;
+using Lutra.Protocol.Etcd;
 using Lutra.Server.Calls;
 using Lutra.Server.Etcd.Grpc;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Google.Protobuf;
-using Lutra.Protocol;
+using Lutra.Protocol.Etcd;
 using Lutra.Server.Calls;
 using Lutra.Server.Etcd.Grpc;
 using Action = Lutra.Protocol.Etcd.AlarmRequest.Types.AlarmAction;

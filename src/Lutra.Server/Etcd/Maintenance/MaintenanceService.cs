@@ -1,6 +1,7 @@
 using System.Globalization;
 using Google.Protobuf;
-using Lutra.Protocol;
+using Lutra.Protocol.Etcd;
+using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Etcd.Grpc;
 using Pb = Lutra.Protocol.Etcd;

@@ -1,6 +1,7 @@
 using System.Text;
 using Lutra.Node.Admission;
-using Lutra.Protocol;
+using Lutra.Protocol.Etcd;
+using Lutra.Server.Calls;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Wire;
 

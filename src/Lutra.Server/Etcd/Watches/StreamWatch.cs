@@ -1,5 +1,6 @@
 using Lutra.Node.Admission;
-using Lutra.Node.Api;
+using Lutra.Node.Api.Audit;
+using Lutra.Node.Api.Handlers;
 
 namespace Lutra.Server.Etcd.Watches;
 

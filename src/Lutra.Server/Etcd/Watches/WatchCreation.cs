@@ -1,4 +1,4 @@
-using Lutra.Protocol;
+using Lutra.Protocol.Etcd;
 using Lutra.Server.Etcd.Wire;
 using Pb = Lutra.Protocol.Etcd;
 

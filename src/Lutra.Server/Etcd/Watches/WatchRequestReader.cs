@@ -1,3 +1,4 @@
+using Lutra.Abstractions.Threading;
 using Lutra.Node.Admission;
 using Lutra.Server.Etcd.Grpc;
 using Pb = Lutra.Protocol.Etcd;

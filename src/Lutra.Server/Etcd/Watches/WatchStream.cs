@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
-using Lutra.Node;
 using Lutra.Node.Admission;
+using Lutra.Node.Api;
+using Lutra.Node.Model.Options;
 using Lutra.Node.Platform;
-using Lutra.Protocol;
+using Lutra.Protocol.Etcd;
+using Lutra.Protocol.Http;
 using Lutra.Server.Calls;
 using Lutra.Server.Etcd.Grpc;
 using Pb = Lutra.Protocol.Etcd;

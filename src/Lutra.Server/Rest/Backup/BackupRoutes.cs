@@ -1,4 +1,5 @@
-using Lutra.Protocol;
+using Lutra.Node.Api;
+using Lutra.Protocol.Operators;
 using Lutra.Server.Calls.Auth;
 
 namespace Lutra.Server.Rest.Backup;

@@ -1,4 +1,5 @@
-using Lutra.Protocol;
+using Lutra.Protocol.Cluster;
+using Lutra.Protocol.Json;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Requests;

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Globalization;
-using Lutra.Protocol;
+using Lutra.Protocol.Cluster;
+using Lutra.Protocol.Json;
 using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
-using Lutra.Server.Etcd;
 using Lutra.Server.Rest.Replies;
 using Lutra.Server.Rest.Requests;
 

@@ -1,7 +1,8 @@
 using System.Buffers;
 using System.Text.Json;
-using Lutra.Documents;
-using Lutra.Protocol;
+using Lutra.Abstractions.Documents;
+using Lutra.Protocol.Http;
+using Lutra.Protocol.Json;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Replies;

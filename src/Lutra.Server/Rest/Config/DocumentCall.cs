@@ -1,10 +1,12 @@
 using System.Buffers;
 using System.Security.Cryptography;
 using System.Text;
-using Lutra.Documents;
-using Lutra.Keyspace;
+using Lutra.Abstractions.Documents;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Ranges;
 using Lutra.Node.Admission;
-using Lutra.Protocol;
+using Lutra.Node.Api;
+using Lutra.Protocol.Http;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Replies;
 using Lutra.Server.Rest.Requests;

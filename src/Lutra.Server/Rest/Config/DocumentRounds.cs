@@ -1,5 +1,6 @@
 using System.Text;
-using Lutra.Documents;
+using Lutra.Abstractions.Documents;
+using Lutra.Node.Api;
 
 namespace Lutra.Server.Rest.Config;
 

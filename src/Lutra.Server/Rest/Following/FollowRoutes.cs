@@ -1,8 +1,9 @@
 using System.Text.Json.Serialization;
-using Lutra.Keyspace.Following;
-using Lutra.Node;
+using Lutra.Keyspace.Commands;
 using Lutra.Node.Api;
-using Lutra.Protocol;
+using Lutra.Node.Api.Reports;
+using Lutra.Node.Model.Reports;
+using Lutra.Protocol.Operators;
 using Lutra.Server.Calls.Auth;
 
 namespace Lutra.Server.Rest.Following;

@@ -1,5 +1,6 @@
 using System.Text;
-using Lutra.Protocol;
+using Lutra.Protocol.Cluster;
+using Lutra.Protocol.Json;
 using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;

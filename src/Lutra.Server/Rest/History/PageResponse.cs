@@ -1,8 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Lutra.Node.Admission;
-using Lutra.Node.Api;
-using Lutra.Protocol;
+using Lutra.Node.Api.Calls;
+using Lutra.Protocol.Http;
+using Lutra.Protocol.Json;
 using Lutra.Server.Rest.Replies;
 
 namespace Lutra.Server.Rest.History;

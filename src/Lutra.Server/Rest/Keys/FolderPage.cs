@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
-using Lutra.Protocol;
+using Lutra.Protocol.Http;
+using Lutra.Protocol.Json;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Replies;
 using Lutra.Server.Rest.Requests;

@@ -1,4 +1,7 @@
-using Lutra.Keyspace;
+using Lutra.Abstractions;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Ranges;
+using Lutra.Node.Api;
 
 namespace Lutra.Server.Rest.Keys;
 

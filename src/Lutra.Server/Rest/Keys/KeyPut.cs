@@ -1,5 +1,8 @@
 using System.Text.Json;
-using Lutra.Protocol;
+using Lutra.Abstractions.Operations;
+using Lutra.Protocol.Http;
+using Lutra.Protocol.Json;
+using Lutra.Protocol.Keys;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Leases;
 using Lutra.Server.Rest.Requests;

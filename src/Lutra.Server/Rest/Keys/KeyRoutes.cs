@@ -1,4 +1,6 @@
-using Lutra.Protocol;
+using Lutra.Protocol.Http;
+using Lutra.Protocol.Json;
+using Lutra.Protocol.Keys;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Replies;

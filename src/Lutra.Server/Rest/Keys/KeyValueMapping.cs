@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Lutra.Protocol;
+using Lutra.Protocol.Keys;
 
 namespace Lutra.Server.Rest.Keys;
 

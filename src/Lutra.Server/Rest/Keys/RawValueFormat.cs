@@ -1,6 +1,6 @@
 using System.Buffers;
-using Lutra.Keyspace;
-using Lutra.Protocol;
+using Lutra.Keyspace.Model;
+using Lutra.Protocol.Http;
 using Lutra.Server.Calls.Results;
 using Lutra.Server.Rest.Replies;
 using Microsoft.AspNetCore.Http;

@@ -1,7 +1,8 @@
 using System.Buffers;
 using System.Text.Json;
-using Lutra.Keyspace;
-using Lutra.Protocol;
+using Lutra.Keyspace.Model;
+using Lutra.Protocol.Json;
+using Lutra.Protocol.Leases;
 using Lutra.Server.Calls.Results;
 using Lutra.Server.Rest.Replies;
 using Microsoft.AspNetCore.Http;

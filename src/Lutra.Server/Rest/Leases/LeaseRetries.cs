@@ -1,4 +1,6 @@
-using Lutra.Protocol;
+using Lutra.Abstractions.Operations;
+using Lutra.Protocol.Json;
+using Lutra.Protocol.Leases;
 
 namespace Lutra.Server.Rest.Leases;
 

@@ -1,5 +1,7 @@
 using System.Globalization;
-using Lutra.Protocol;
+using Lutra.Node.Api;
+using Lutra.Protocol.Json;
+using Lutra.Protocol.Leases;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Calls.Results;

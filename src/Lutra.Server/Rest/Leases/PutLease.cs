@@ -1,3 +1,5 @@
+using Lutra.Abstractions.Operations;
+using Lutra.Node.Api;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Requests;
 

@@ -1,3 +1,6 @@
+using Lutra.Abstractions.Coordination;
+using Lutra.Abstractions.Operations;
+using Lutra.Node.Api;
 using Lutra.Server.Calls;
 using Lutra.Server.Rest.Leases;
 

@@ -1,5 +1,6 @@
 using System.Text;
-using Lutra.Protocol;
+using Lutra.Protocol.Json;
+using Lutra.Protocol.Keys;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Keys;

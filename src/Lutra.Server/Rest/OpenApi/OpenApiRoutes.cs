@@ -1,4 +1,4 @@
-using Lutra.Protocol;
+using Lutra.Protocol.Http;
 using Lutra.Server.Calls.Auth;
 
 namespace Lutra.Server.Rest.OpenApi;

@@ -1,4 +1,4 @@
-using Lutra.Protocol;
+using Lutra.Protocol.Http;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
 using Microsoft.AspNetCore.Http;

@@ -1,5 +1,5 @@
 using System.Net;
-using Lutra.Protocol;
+using Lutra.Protocol.Http;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Logging;
 using Lutra.Server.Transport.Tls;

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
-using Lutra.Protocol;
+using Lutra.Protocol.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.ObjectPool;
 

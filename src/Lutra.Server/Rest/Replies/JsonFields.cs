@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Lutra.Protocol;
+using Lutra.Protocol.Json;
 
 namespace Lutra.Server.Rest.Replies;
 

@@ -1,7 +1,9 @@
 using System.Buffers;
 using System.Text.Json;
-using Lutra.Keyspace;
-using Lutra.Protocol;
+using Lutra.Keyspace.Model;
+using Lutra.Protocol.Http;
+using Lutra.Protocol.Json;
+using Lutra.Protocol.Keys;
 using Lutra.Server.Calls.Results;
 using Microsoft.AspNetCore.Http;
 

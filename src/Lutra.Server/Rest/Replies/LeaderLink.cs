@@ -1,4 +1,4 @@
-using Lutra.Protocol;
+using Lutra.Protocol.Cluster;
 
 namespace Lutra.Server.Rest.Replies;
 

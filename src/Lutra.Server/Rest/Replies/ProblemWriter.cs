@@ -1,7 +1,8 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using Lutra.Protocol;
+using Lutra.Protocol.Http;
+using Lutra.Protocol.Json;
 using Lutra.Server.Calls.Errors;
 using Microsoft.AspNetCore.Http;
 

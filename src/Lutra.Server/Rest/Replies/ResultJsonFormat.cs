@@ -2,8 +2,10 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using Lutra.Keyspace;
-using Lutra.Protocol;
+using Lutra.Keyspace.Model;
+using Lutra.Protocol.Json;
+using Lutra.Protocol.Keys;
+using Lutra.Protocol.Transactions;
 using Lutra.Server.Calls.Results;
 using Microsoft.AspNetCore.Http;
 

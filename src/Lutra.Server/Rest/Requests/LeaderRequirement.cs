@@ -1,4 +1,4 @@
-using Lutra.Protocol;
+using Lutra.Protocol.Http;
 using Lutra.Server.Calls;
 
 namespace Lutra.Server.Rest.Requests;

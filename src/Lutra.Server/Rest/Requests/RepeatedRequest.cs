@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
+using Lutra.Abstractions.Operations;
+using Lutra.Node.Api;
 
 namespace Lutra.Server.Rest.Requests;
 

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using Lutra.Protocol;
+using Lutra.Protocol.Http;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Transport.Port;
 

@@ -1,4 +1,4 @@
-using Lutra.Protocol;
+using Lutra.Protocol.Transactions;
 using Lutra.Server.Calls.Errors;
 
 namespace Lutra.Server.Rest.Requests;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
-using Lutra.Protocol;
+using Lutra.Protocol.Http;
+using Lutra.Protocol.Json;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Transport.Port;
 

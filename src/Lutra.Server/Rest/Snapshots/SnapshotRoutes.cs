@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using Lutra.Keyspace.Snapshots;
-using Lutra.Protocol;
+using Lutra.Protocol.Http;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Rest.Replies;
 

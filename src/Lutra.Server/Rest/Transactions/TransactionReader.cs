@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Text;
-using Lutra.Protocol;
+using Lutra.Protocol.Transactions;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Requests;
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Lutra.Protocol;
+using Lutra.Protocol.Json;
+using Lutra.Protocol.Transactions;
 
 namespace Lutra.Server.Rest.Users;
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Lutra.Keyspace.Auth;
-using Lutra.Server.Logging;
+using Lutra.Server.Text;
 
 namespace Lutra.Server.Rest.Users;
 

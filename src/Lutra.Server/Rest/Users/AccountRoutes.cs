@@ -1,6 +1,7 @@
-using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
 using Lutra.Node.Api;
+using Lutra.Node.Api.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Rest.Requests;
 

@@ -1,5 +1,7 @@
 using System.Text;
-using Lutra.Protocol;
+using Lutra.Protocol.Json;
+using Lutra.Protocol.Transactions;
+using Lutra.Protocol.Users;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Requests;

@@ -1,4 +1,5 @@
-using Lutra.Protocol;
+using Lutra.Protocol.Json;
+using Lutra.Protocol.Users;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Requests;

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Lutra.Node.Api;
 using Lutra.Node.Watches;
 using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
+using Lutra.Abstractions.Threading;
 using Lutra.Node.Admission;
 using Lutra.Server.Transport.Http2.Hpack;
 using Lutra.Server.Transport.Sockets;

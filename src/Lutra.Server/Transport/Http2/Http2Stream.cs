@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Lutra.Abstractions.Threading;
 using Lutra.Node.Admission;
 using Lutra.Server.Transport.Http2.Hpack;
 

@@ -1,5 +1,5 @@
-using Lutra.Node;
 using Lutra.Node.Admission;
+using Lutra.Node.Model.Options;
 using Lutra.Server.Logging;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;

@@ -1,4 +1,5 @@
 using System.Net;
+using Lutra.Abstractions;
 
 namespace Lutra.Server.Port;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 using Lutra.Server.Transport.Port;
 
 namespace Lutra.Server.Port;

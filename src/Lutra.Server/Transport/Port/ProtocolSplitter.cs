@@ -1,5 +1,5 @@
 using System.Buffers;
-using Lutra.Node.Platform;
+using Lutra.Node.Platform.Network;
 using Lutra.Server.Logging;
 using Lutra.Server.Transport.Tls;
 using Microsoft.AspNetCore.Connections;

@@ -1,5 +1,5 @@
 using System.Net;
-using Lutra.Node;
+using Lutra.Node.Model;
 using Lutra.Server.Port;
 
 namespace Lutra.Server.Transport.Port;

@@ -1,7 +1,8 @@
 using System.Buffers;
 using System.Net.Sockets;
 using System.Threading.Channels;
-using Lutra.Node.Platform;
+using Lutra.Abstractions.Threading;
+using Lutra.Node.Platform.Network;
 using Lutra.Server.Transport.Sockets;
 
 namespace Lutra.Server.Transport.Port;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Lutra.Node.Platform;
+using Lutra.Node.Platform.Network;
 using Lutra.Server.Logging;
 using Lutra.Server.Port;
 using Lutra.Server.Transport.Sockets;

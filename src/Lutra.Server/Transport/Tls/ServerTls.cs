@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using Lutra.Node;
+using Lutra.Node.Model.Options;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Logging;
 using Lutra.Server.Tls;

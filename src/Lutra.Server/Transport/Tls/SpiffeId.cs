@@ -1,6 +1,6 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography.X509Certificates;
-using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
 
 namespace Lutra.Server.Transport.Tls;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Lutra.Protocol;
+using Lutra.Protocol.Http;
 using Microsoft.AspNetCore.Connections;
 
 namespace Lutra.Server.Transport.Tls;

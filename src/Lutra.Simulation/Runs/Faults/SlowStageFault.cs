@@ -1,4 +1,4 @@
-using Lutra.Node.Apply;
+using Lutra.Node.Replica.Apply;
 using Lutra.Simulation.Scheduling;
 using Lutra.Storage.Scheduling;
 

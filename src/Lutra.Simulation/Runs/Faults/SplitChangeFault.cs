@@ -1,4 +1,5 @@
 using Lutra.Raft;
+using Lutra.Raft.Quorum;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Scheduling;
 

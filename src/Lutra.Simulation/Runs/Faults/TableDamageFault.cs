@@ -1,4 +1,4 @@
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Manifests;
 
 namespace Lutra.Simulation.Runs.Faults;
 

@@ -1,4 +1,5 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Store;
+using Lutra.Keyspace.Views;
 using Lutra.Simulation.Workloads.Backups;
 
 namespace Lutra.Simulation.Runs.Invariants;

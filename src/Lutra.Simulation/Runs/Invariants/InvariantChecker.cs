@@ -1,9 +1,10 @@
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 using Lutra.Raft;
 using Lutra.Simulation.Cluster;
 using Lutra.Storage.Files;
 using Lutra.Storage.Log.Slots;
-using Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Manifests;
 
 namespace Lutra.Simulation.Runs.Invariants;
 

@@ -1,6 +1,6 @@
-using Lutra.Keyspace;
-using Lutra.Node.Leases;
-using Lutra.Node.Loop;
+using Lutra.Keyspace.Reads;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Loop;
 using Lutra.Raft;
 using Lutra.Simulation.Cluster;
 
@@ -44,7 +44,7 @@ internal sealed class LeaseCountdownCheck(SimulatedCluster cluster, InvariantChe
         }
     }
 
-    private void Check(SimulatedNode node, Replica replica)
+    private void Check(SimulatedNode node, RunningReplica replica)
     {
         using var view = replica.Keyspace.Pin();
 

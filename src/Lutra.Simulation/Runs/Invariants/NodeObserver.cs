@@ -1,3 +1,4 @@
+using Lutra.Node.Replica.Loop;
 using Lutra.Raft;
 using Lutra.Simulation.Cluster;
 
@@ -46,7 +47,7 @@ internal sealed class NodeObserver(InvariantChecker cluster, SimulatedNode node)
         }
     }
 
-    private void Restarted(Lutra.Node.Loop.Replica replica)
+    private void Restarted(RunningReplica replica)
     {
         raft = replica.Raft;
         backlogBytes = 0;
@@ -101,7 +102,7 @@ internal sealed class NodeObserver(InvariantChecker cluster, SimulatedNode node)
         commit = now.Commit;
     }
 
-    private void TablesMoved(Lutra.Node.Loop.Replica replica)
+    private void TablesMoved(RunningReplica replica)
     {
         flushed = replica.Tables.Durable;
         if (!replica.Replication.IsInstalling && !Disk.Holds(flushed.Index, flushed.Term))
@@ -114,7 +115,7 @@ internal sealed class NodeObserver(InvariantChecker cluster, SimulatedNode node)
             cluster.Fail("I24 no file is ahead of the log", $"node {node.Label} has stored {what}, which its log lacks");
     }
 
-    private void AppliedMoved(Lutra.Node.Loop.Replica replica)
+    private void AppliedMoved(RunningReplica replica)
     {
         var now = replica.Keyspace.Applied;
         if (now.Index < applied.Index)

@@ -1,4 +1,6 @@
+using Lutra.Node.Replica.Loop;
 using Lutra.Raft;
+using Lutra.Raft.Replication;
 using Lutra.Simulation.Cluster;
 
 namespace Lutra.Simulation.Runs.Invariants;
@@ -6,7 +8,7 @@ namespace Lutra.Simulation.Runs.Invariants;
 /// <summary>Checks of a node's memory, made now and then.</summary>
 internal static class PeriodicChecks
 {
-    public static void Check(InvariantChecker cluster, SimulatedNode node, Lutra.Node.Loop.Replica replica)
+    public static void Check(InvariantChecker cluster, SimulatedNode node, RunningReplica replica)
     {
         CheckConfiguration(cluster, node, replica.Raft);
         CheckBounds(cluster, node, replica);
@@ -78,7 +80,7 @@ internal static class PeriodicChecks
     }
 
     /// <summary>I14: what waits is bounded.</summary>
-    private static void CheckBounds(InvariantChecker cluster, SimulatedNode node, Lutra.Node.Loop.Replica replica)
+    private static void CheckBounds(InvariantChecker cluster, SimulatedNode node, RunningReplica replica)
     {
         var options = node.Options;
         var raft = replica.Raft;

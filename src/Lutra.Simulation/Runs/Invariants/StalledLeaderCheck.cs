@@ -1,6 +1,6 @@
+using Lutra.Node.Replica.Loop;
 using Lutra.Raft;
 using Lutra.Simulation.Cluster;
-using Replica = Lutra.Node.Loop.Replica;
 
 namespace Lutra.Simulation.Runs.Invariants;
 
@@ -46,7 +46,7 @@ internal sealed class StalledLeaderCheck(SimulatedCluster cluster, Supervisor su
         return null;
     }
 
-    private bool IsStuck(SimulatedNode node, Replica replica) =>
+    private bool IsStuck(SimulatedNode node, RunningReplica replica) =>
         node.Disk.Faults is { StallSyncs: true, QuotaBytes: null } && !node.IsPaused && !supervisor.IsMarkedSlow(node) && !replica.Log.IsFull
         && replica.Raft is { Role: RoleName.Leader } raft && raft.Configuration.Voters.Count > 1 && raft.Durable < raft.Last.Index;
 

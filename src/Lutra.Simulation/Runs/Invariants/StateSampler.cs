@@ -1,5 +1,6 @@
-using Lutra.Keyspace;
-using Lutra.Node.Loop;
+using Lutra.Keyspace.Store;
+using Lutra.Keyspace.Views;
+using Lutra.Node.Replica.Loop;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Runs.Faults;
 using Lutra.Simulation.Scheduling;
@@ -50,7 +51,7 @@ internal sealed class StateSampler(SimulatedCluster cluster, InvariantChecker in
         }
     }
 
-    private bool HasInstalled(SimulatedNode node, Replica replica)
+    private bool HasInstalled(SimulatedNode node, RunningReplica replica)
     {
         var before = seen.GetValueOrDefault(node);
         seen[node] = (replica.Keyspace, replica.Tables.FinishedInstallationSteps);

@@ -1,3 +1,4 @@
+using Lutra.Node.Model.Reports;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Scheduling;
 

@@ -1,4 +1,5 @@
-using Lutra.Node.Peers;
+using Lutra.Node.Model.Reports;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Disk;

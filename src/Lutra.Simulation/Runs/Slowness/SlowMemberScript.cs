@@ -1,4 +1,4 @@
-using Lutra.Node;
+using Lutra.Node.Model.Reports;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Runs.Mistakes;
 using Lutra.Simulation.Scheduling;

@@ -1,5 +1,7 @@
-using Lutra.Keyspace;
+using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Store;
 using Lutra.Raft;
 using Lutra.Simulation.Cluster;
 using static Lutra.Keyspace.Following.TakeoverStep;

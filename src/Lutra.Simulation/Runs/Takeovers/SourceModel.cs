@@ -1,6 +1,6 @@
 using System.Text;
-using Lutra.Keyspace;
-using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Layout;
 using Lutra.Simulation.Scheduling;
 
 namespace Lutra.Simulation.Runs.Takeovers;

@@ -1,4 +1,6 @@
+using Lutra.Keyspace.Apply;
 using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Model;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Scheduling;
 

@@ -1,3 +1,4 @@
+using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Following;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Coverage;

@@ -1,5 +1,5 @@
 using Lutra.Keyspace.Commands;
-using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Model;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Runs.Mistakes;
 using Lutra.Simulation.Scheduling;

@@ -1,4 +1,4 @@
-using Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
 using Lutra.Simulation.Backup;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Scheduling;

@@ -1,8 +1,10 @@
 using System.Globalization;
 using System.Text;
-using Lutra.Keyspace;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Views;
 using Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
+using Lutra.Node.Backup.Reading;
 using Lutra.Simulation.Backup;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Runs.Faults;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Lutra.Keyspace.Commands;
-using Lutra.Node;
+using Lutra.Node.Model;
 using Lutra.Node.Restore;
 using Lutra.Raft;
 using Lutra.Simulation.Cluster;

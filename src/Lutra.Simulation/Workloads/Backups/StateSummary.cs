@@ -1,6 +1,7 @@
-using Lutra.Keyspace;
 using Lutra.Keyspace.Alarms;
 using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Views;
 using Lutra.Simulation.Runs;
 
 namespace Lutra.Simulation.Workloads.Backups;

@@ -1,4 +1,3 @@
-using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Scheduling;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
-using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Recording;
 

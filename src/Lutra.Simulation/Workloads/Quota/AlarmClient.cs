@@ -1,4 +1,4 @@
-using Lutra.Keyspace.Alarms;
+using Lutra.Keyspace.Commands;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Scheduling;
 

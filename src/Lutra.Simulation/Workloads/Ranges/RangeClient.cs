@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
-using Lutra.Keyspace;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Store;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Recording;
 using Lutra.Simulation.Workloads.Quota;

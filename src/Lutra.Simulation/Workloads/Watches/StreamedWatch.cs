@@ -1,7 +1,7 @@
 using System.Buffers;
 using Lutra.Client.Grpc;
-using Lutra.Node.Api;
-using Lutra.Node.Loop;
+using Lutra.Node.Api.Handlers;
+using Lutra.Node.Replica.Loop;
 using Lutra.Node.Watches;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Watches;
@@ -24,7 +24,7 @@ internal sealed class StreamedWatch
     private readonly Messages replies = new();
     private readonly Queue<StreamWatch> ready = new();
     private readonly Queue<WatchBatch> whole = new();
-    private readonly Replica replica;
+    private readonly RunningReplica replica;
     private readonly WatchSender sender;
     private readonly IWatchMemory memory;
     private readonly Action signal;
@@ -37,7 +37,7 @@ internal sealed class StreamedWatch
     /// <param name="memory">The account of the connection.</param>
     /// <param name="signal">Called when there may be something to take.</param>
     public StreamedWatch(
-        Replica replica, WatchOperation watch, long first, bool isParted, int messageSizeBytesMax, IWatchMemory memory, Action signal)
+        RunningReplica replica, WatchOperation watch, long first, bool isParted, int messageSizeBytesMax, IWatchMemory memory, Action signal)
     {
         this.replica = replica;
         this.memory = memory;

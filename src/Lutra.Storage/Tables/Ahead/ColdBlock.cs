@@ -1,4 +1,8 @@
-namespace Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Blobs;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Reading;
+
+namespace Lutra.Storage.Tables.Ahead;
 
 /// <summary>Finds the next block that some read would take from the disk; null if there is none. It runs on any thread.</summary>
 internal delegate ColdBlock? CacheProbe(TableView view);

@@ -1,7 +1,8 @@
 using Lutra.Storage.Files;
 using Lutra.Storage.Scheduling;
+using Lutra.Storage.Tables.Format;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Ahead;
 
 /// <summary>
 /// Loads blocks into the cache, several at a time, for a consumer that would read them one after another. It only fills the cache, so no

@@ -1,4 +1,4 @@
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Ahead;
 
 /// <summary>
 /// Tells whether misses of the block cache wait for a disk, or are served by the page cache. Thread-safe; a race only loses a sample.

@@ -1,4 +1,6 @@
-namespace Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
+
+namespace Lutra.Storage.Tables.Ahead;
 
 /// <summary>The cold reads that a consumer will make next, by the position that needs them, such as a log index or a revision.</summary>
 internal sealed class ReadWindow

@@ -1,6 +1,10 @@
 using Lutra.Storage.Files;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Maintenance;
+using Lutra.Storage.Tables.Manifests;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Blobs;
 
 /// <summary>
 /// Chooses which blob tables to rewrite: those with many unreferenced blobs, which a sweep finds from the oldest table to the newest, and

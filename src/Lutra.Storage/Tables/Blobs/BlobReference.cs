@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Blobs;
 
 /// <summary>
 /// Stands for a value that is in a blob table: u64 group, u32 length of the value, its first bytes; little-endian. It names no file

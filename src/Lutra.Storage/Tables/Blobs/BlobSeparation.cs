@@ -1,4 +1,8 @@
-namespace Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Maintenance;
+using Lutra.Storage.Tables.Reading;
+
+namespace Lutra.Storage.Tables.Blobs;
 
 /// <summary>
 /// Divides the entries of a memtable between a blob table and the table that refers to it. Each has an <see cref="EntryCopy"/>.

@@ -1,6 +1,10 @@
 using Lutra.Storage.Scheduling;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Maintenance;
+using Lutra.Storage.Tables.Manifests;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Blobs;
 
 /// <summary>
 /// Finds the next adjacent blob tables that are worth rewriting, by looking up the reference of each blob. It reads no values and changes

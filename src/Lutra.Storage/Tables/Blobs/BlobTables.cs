@@ -1,6 +1,9 @@
 using Lutra.Storage.Files;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Manifests;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Blobs;
 
 /// <summary>The blob tables of a <see cref="TableVersion"/>. They have a blob for every reference in its other tables.</summary>
 /// <param name="tables">Oldest first, which is the order of their keys.</param>

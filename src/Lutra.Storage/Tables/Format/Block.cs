@@ -3,8 +3,10 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics.X86;
 using Lutra.Storage.Files;
+using Lutra.Storage.Tables.Blobs;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Format;
 
 /// <summary>
 /// The unit that is read and verified at once. It has sorted entries, each u32 key length, u32 value length, u64 version, key, value; then

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Format;
 
 /// <summary>Collects the entries of one <see cref="Block"/>; reused for the next.</summary>
 internal sealed class BlockBuilder

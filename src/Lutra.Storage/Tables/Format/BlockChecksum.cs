@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Lutra.Storage.Checksums;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Format;
 
 /// <summary>CRC32C of the file offset (u64) and of the bytes, so that a block read from a wrong place fails.</summary>
 internal static class BlockChecksum

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Format;
 
 /// <summary>The location of a block in its table: u64 offset, u32 length (including the checksum); little-endian.</summary>
 /// <param name="IsMarkedLarge">The highest bit of the length, since format 3: the block has a single entry, usually a large one.</param>

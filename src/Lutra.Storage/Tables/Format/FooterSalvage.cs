@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Lutra.Storage.Files;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Format;
 
 /// <summary>Finds the newest versions in a table whose footer is damaged, by reading its blocks in order.</summary>
 internal static class FooterSalvage

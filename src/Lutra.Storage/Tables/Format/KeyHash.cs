@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Numerics;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Format;
 
 /// <summary>The 64-bit hash of keys in table filters. It is part of the table format and must never change.</summary>
 internal static class KeyHash

@@ -1,4 +1,4 @@
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Format;
 
 /// <summary>
 /// The lowest version in a table for each first byte of a key, so that a reader of an old version skips the tables that were written since.

@@ -1,4 +1,7 @@
-namespace Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Blobs;
+using Lutra.Storage.Tables.Reading;
+
+namespace Lutra.Storage.Tables.Format;
 
 /// <summary>What a table has for a key.</summary>
 /// <param name="IsReference">The value is a <see cref="BlobReference"/>.</param>

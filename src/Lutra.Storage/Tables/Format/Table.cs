@@ -1,6 +1,9 @@
 using Lutra.Storage.Files;
+using Lutra.Storage.Tables.Blobs;
+using Lutra.Storage.Tables.Manifests;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Format;
 
 /// <summary>
 /// An immutable sorted table on disk, for any number of threads. The filter is read when it is first needed. Reference-counted: the last

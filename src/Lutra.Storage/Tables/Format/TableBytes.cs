@@ -1,6 +1,6 @@
 using Lutra.Storage.Checksums;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Format;
 
 /// <summary>The bytes of a table that is being encoded. It keeps those that are not written to the file yet.</summary>
 internal sealed class TableBytes

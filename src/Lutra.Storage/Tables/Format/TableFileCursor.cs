@@ -1,4 +1,7 @@
-namespace Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Blobs;
+using Lutra.Storage.Tables.Reading;
+
+namespace Lutra.Storage.Tables.Format;
 
 /// <summary>Walks one tree of a table. A large value is read from the file when it is first asked for, not to find its key.</summary>
 /// <param name="scan">For a scan, whose keys and values are valid until it moves; null: the cache has the blocks.</param>

@@ -1,6 +1,6 @@
 using Lutra.Storage.Files;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Format;
 
 /// <summary>
 /// A Bloom filter over the keys of a table, with a false positive rate of about 1 in 80. A key sets 6 bits in one line of 64 bytes, so a

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Lutra.Storage.Files;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Format;
 
 /// <summary>
 /// The last bytes of a table: u64 entries, u64 distinct keys, two roots (16 bytes each), filter (12 bytes), u32 CRC32C of everything before

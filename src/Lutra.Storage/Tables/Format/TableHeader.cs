@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Lutra.Storage.Files;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Format;
 
 /// <summary>
 /// The first bytes of a table: 8 bytes "LutraTbl", or "LutraBlb" in a blob table, u32 format version, u32 <see cref="BlockChecksum"/>;

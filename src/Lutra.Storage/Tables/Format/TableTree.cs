@@ -1,6 +1,9 @@
 using Lutra.Storage.Files;
+using Lutra.Storage.Tables.Ahead;
+using Lutra.Storage.Tables.Blobs;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Format;
 
 /// <summary>One of the two trees of a table: sorted entries and the index above them.</summary>
 internal sealed class TableTree(Table table, TreeRoot start)

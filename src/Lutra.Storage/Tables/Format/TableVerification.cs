@@ -1,7 +1,10 @@
 using Lutra.Storage.Checksums;
 using Lutra.Storage.Files;
+using Lutra.Storage.Tables.Blobs;
+using Lutra.Storage.Tables.Manifests;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Format;
 
 /// <summary>
 /// Verifies a table from another node completely: every checksum and block, the order of the entries, that index and filter find each of

@@ -1,4 +1,7 @@
-namespace Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Blobs;
+using Lutra.Storage.Tables.Reading;
+
+namespace Lutra.Storage.Tables.Format;
 
 /// <summary>
 /// Encodes sorted entries as a table: header, the blocks of two trees, filter, footer. The newest version of each key goes to one tree and

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Format;
 
 /// <summary>
 /// The root of a tree of blocks: its location (12 bytes), u32 index levels; little-endian. All zeros if there is no tree.

@@ -1,4 +1,4 @@
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Format;
 
 /// <summary>Builds the blocks of sorted entries and the index blocks above them.</summary>
 /// <param name="blockBytes">At most <see cref="Block.SharedBytesMax"/>.</param>

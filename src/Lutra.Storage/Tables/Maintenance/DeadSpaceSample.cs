@@ -1,7 +1,10 @@
 using Lutra.Storage.Measures;
 using Lutra.Storage.Scheduling;
+using Lutra.Storage.Tables.Blobs;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Maintenance;
 
 /// <summary>
 /// Estimates how much of each run a merge would drop, and how much is history that it would keep. It takes blocks

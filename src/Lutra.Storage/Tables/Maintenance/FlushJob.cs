@@ -1,6 +1,10 @@
 using Lutra.Storage.Scheduling;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Manifests;
+using Lutra.Storage.Tables.Memory;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Maintenance;
 
 /// <summary>Writes the oldest waiting memtable to a table. <paramref name="build"/> is null if the memtable is empty.</summary>
 /// <param name="blobs">Writes its large values first; null if it has none.</param>

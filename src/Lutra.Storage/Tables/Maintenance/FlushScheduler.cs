@@ -1,7 +1,13 @@
 using Lutra.Raft;
 using Lutra.Storage.Files;
+using Lutra.Storage.Tables.Blobs;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Manifests;
+using Lutra.Storage.Tables.Memory;
+using Lutra.Storage.Tables.Reading;
+using Lutra.Storage.Tables.Spill;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Maintenance;
 
 /// <summary>
 /// Chooses what is written from memory next. An entry may be applied before this node's log has it on disk, but it must not reach the

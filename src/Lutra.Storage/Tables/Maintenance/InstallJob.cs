@@ -1,8 +1,11 @@
 using Lutra.Raft;
 using Lutra.Storage.Files;
 using Lutra.Storage.Scheduling;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Manifests;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Maintenance;
 
 /// <summary>Makes received tables the whole state. The old state is valid until the manifest edit is durable.</summary>
 /// <param name="received">Newest first.</param>

@@ -1,7 +1,8 @@
 using Lutra.Storage.Files;
 using Lutra.Storage.Scheduling;
+using Lutra.Storage.Tables.Manifests;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Maintenance;
 
 /// <summary>
 /// Replaces the manifest with the steps of <see cref="FileReplacement"/>, but submits the write and the sync, as a stage must. A crash

@@ -1,6 +1,7 @@
 using Lutra.Storage.Scheduling;
+using Lutra.Storage.Tables.Manifests;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Maintenance;
 
 /// <summary>Writes an unchanged manifest again, because its file is damaged.</summary>
 internal sealed class ManifestRenewal : TableJob

@@ -1,4 +1,8 @@
-namespace Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Manifests;
+using Lutra.Storage.Tables.Reading;
+
+namespace Lutra.Storage.Tables.Maintenance;
 
 /// <summary>
 /// Merges the newest runs into one, one table at a time. After each table it drops the old tables whose keys were all merged, so a merge

@@ -1,6 +1,9 @@
 using Lutra.Storage.Scheduling;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Manifests;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Maintenance;
 
 /// <summary>Writes the next table of a merge.</summary>
 /// <param name="begin">Opens the sources, which may fail.</param>

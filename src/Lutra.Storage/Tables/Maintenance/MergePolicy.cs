@@ -1,4 +1,4 @@
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Maintenance;
 
 /// <summary>Decides what to merge, and into tables of which size.</summary>
 internal static class MergePolicy

@@ -1,6 +1,10 @@
 using Lutra.Storage.Files;
+using Lutra.Storage.Tables.Blobs;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Manifests;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Maintenance;
 
 /// <summary>
 /// Chooses what to merge. The main merge may rewrite the whole store, which takes long. Meanwhile a second one merges the tables that were

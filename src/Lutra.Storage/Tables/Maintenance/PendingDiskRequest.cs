@@ -1,6 +1,6 @@
 using Lutra.Storage.Files;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Maintenance;
 
 /// <summary>
 /// One disk request at a time for a stage that must not block: it submits, returns from its step, and is woken when the request completes.

@@ -1,6 +1,8 @@
 using Lutra.Storage.Files;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Manifests;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Maintenance;
 
 /// <summary>
 /// Tables from another node that become the state. Verifies each of them, because the manifest stores their checksums and key ranges, then

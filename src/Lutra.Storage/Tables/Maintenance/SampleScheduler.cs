@@ -1,8 +1,10 @@
 using Lutra.Storage.Files;
 using Lutra.Storage.Measures;
 using Lutra.Storage.Scheduling;
+using Lutra.Storage.Tables.Manifests;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Maintenance;
 
 /// <summary>
 /// Decides when the dead space is estimated, and runs one <see cref="DeadSpaceSample"/> at a time. Only for the stage of

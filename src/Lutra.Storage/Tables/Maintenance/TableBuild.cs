@@ -1,7 +1,11 @@
 using Lutra.Storage.Files;
 using Lutra.Storage.Scheduling;
+using Lutra.Storage.Tables.Blobs;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Manifests;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Maintenance;
 
 /// <summary>Appends the current entry to a new table, or leaves it out.</summary>
 /// <returns>The work that its value took, in bytes.</returns>

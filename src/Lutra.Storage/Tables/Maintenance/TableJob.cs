@@ -1,6 +1,7 @@
 using Lutra.Storage.Scheduling;
+using Lutra.Storage.Tables.Manifests;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Maintenance;
 
 /// <summary>
 /// A change of the set of tables: it prepares files in steps, then <see cref="TableMaintenance"/> makes the change durable with one

@@ -3,8 +3,12 @@ using Lutra.Raft;
 using Lutra.Storage.Files;
 using Lutra.Storage.Measures;
 using Lutra.Storage.Scheduling;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Manifests;
+using Lutra.Storage.Tables.Reading;
+using Lutra.Storage.Tables.Spill;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Maintenance;
 
 /// <summary>
 /// The stage that flushes, merges, installs and deletes. The manifest changes by one edit at a time, and readers see a change once it is

@@ -1,8 +1,10 @@
 using Lutra.Storage.Checksums;
 using Lutra.Storage.Files;
 using Lutra.Storage.Scheduling;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Maintenance;
 
 /// <summary>
 /// Reads all tables in rounds and compares them with the checksums in the manifest. The caller sets the rate by allowing bytes.

@@ -1,6 +1,6 @@
 using Lutra.Storage.Files;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Maintenance;
 
 /// <summary>
 /// When to retry after a table could not be written. A flush retries once immediately. After that, and if the disk is full, it waits for

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics.X86;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Memory;
 
 /// <summary>
 /// Append-only memory in chunks with 32-bit references, so that a memtable costs the garbage collector only a few arrays. One writer;

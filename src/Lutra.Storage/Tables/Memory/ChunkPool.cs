@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Memory;
 
 /// <summary>
 /// Passes the memory of flushed values on to the next memtable, because new memory costs a fault for each page. It holds chunks weakly, so

@@ -1,8 +1,9 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Lutra.Raft;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Memory;
 
 /// <summary>
 /// The newest entries, in memory: a skip list in an arena. One writer and any number of lock-free readers: an entry is complete before it

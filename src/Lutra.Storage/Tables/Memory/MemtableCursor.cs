@@ -1,4 +1,6 @@
-namespace Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
+
+namespace Lutra.Storage.Tables.Memory;
 
 /// <summary>
 /// Walks the first <paramref name="visible"/> puts of a memtable. If a (key, version) was put twice, it returns only the later one.

@@ -1,4 +1,6 @@
-namespace Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Reading;
+
+namespace Lutra.Storage.Tables.Memory;
 
 /// <summary>The distinct keys among the first <paramref name="visible"/> puts of a memtable.</summary>
 internal sealed class MemtableKeySource(Memtable memtable, uint visible) : KeySource

@@ -1,7 +1,9 @@
 using System.Numerics;
 using Lutra.Storage.Measures;
+using Lutra.Storage.Tables.Ahead;
+using Lutra.Storage.Tables.Format;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Reading;
 
 /// <summary>
 /// Verified blocks of all tables, in a bounded amount of memory outside the collected heap. A hit takes no lock, copies nothing and

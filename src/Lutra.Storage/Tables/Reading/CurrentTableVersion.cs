@@ -1,6 +1,10 @@
 using Lutra.Raft;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Memory;
+using Lutra.Storage.Tables.Skipping;
+using Lutra.Storage.Tables.Spill;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Reading;
 
 /// <summary>
 /// The current <see cref="TableVersion"/>. The applier replaces it (publish, rotate), and so does the stage that flushes, merges and

@@ -1,4 +1,6 @@
-namespace Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Blobs;
+
+namespace Lutra.Storage.Tables.Reading;
 
 /// <summary>A cursor over the entries of one source, in <see cref="EntryOrder"/>. It returns each (key, version) once.</summary>
 internal abstract class EntryCursor

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Reading;
 
 /// <summary>The order of entries in memory and on disk: key bytes ascending (unsigned), then version descending.</summary>
 internal static class EntryOrder

@@ -1,4 +1,6 @@
-namespace Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Skipping;
+
+namespace Lutra.Storage.Tables.Reading;
 
 /// <summary>
 /// Walks distinct keys in order. It skips old versions, so a key costs the same however often it was written. Valid as long as its view.

@@ -1,4 +1,4 @@
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Reading;
 
 /// <summary>A cursor over the distinct keys of one memtable or table.</summary>
 internal abstract class KeySource

@@ -1,4 +1,4 @@
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Reading;
 
 /// <summary>
 /// Keeps cached blocks valid during one lookup of a detached <see cref="TableView"/>. It cannot be stored, so it ends with the lookup.

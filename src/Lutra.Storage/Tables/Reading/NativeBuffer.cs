@@ -1,6 +1,7 @@
 using System.Buffers;
+using Lutra.Storage.Tables.Format;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Reading;
 
 /// <summary>Memory outside the collected heap, until it is taken back. It is also the entry of the <see cref="BlockCache"/>.</summary>
 internal sealed unsafe class NativeBuffer(nint address, int sizeBytes) : MemoryManager<byte>

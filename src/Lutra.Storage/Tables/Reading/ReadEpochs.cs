@@ -1,4 +1,4 @@
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Reading;
 
 /// <summary>
 /// Tells when no reader can still use memory that was removed from the block cache. Each reader belongs to the epoch in which it began, and

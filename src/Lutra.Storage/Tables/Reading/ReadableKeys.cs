@@ -1,6 +1,8 @@
 using Lutra.Storage.Files;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Memory;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Reading;
 
 /// <summary>A damaged part of a table, which had keys from <paramref name="From"/> to <paramref name="Through"/> at most.</summary>
 internal sealed record LostKeys(string Path, byte[] From, byte[] Through);

@@ -1,4 +1,7 @@
-namespace Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Blobs;
+using Lutra.Storage.Tables.Format;
+
+namespace Lutra.Storage.Tables.Reading;
 
 /// <summary>Reads the tables of a run one after another, in each the tree of the newest or of the older versions.</summary>
 internal sealed class RunCursor(TableRun run, bool ofOlder, ScanMemory? scan, BlobTables? blobs) : EntryCursor

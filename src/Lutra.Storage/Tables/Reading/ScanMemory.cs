@@ -1,4 +1,6 @@
-namespace Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Format;
+
+namespace Lutra.Storage.Tables.Reading;
 
 /// <summary>
 /// Memory for the blocks of a scan, which reads everything once. They would evict the cached blocks that others use. Each block's memory is

@@ -1,4 +1,4 @@
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Reading;
 
 /// <summary>Sampling with probability proportional to size. The same items always give the same sample.</summary>
 internal static class SizeSampling

@@ -1,4 +1,8 @@
-namespace Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Blobs;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Manifests;
+
+namespace Lutra.Storage.Tables.Reading;
 
 /// <summary>Bounds the size of a range of keys by the distance between its ends in each file. It reads only a few index blocks.</summary>
 internal static class SpaceBound

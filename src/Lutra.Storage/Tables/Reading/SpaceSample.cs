@@ -1,4 +1,6 @@
-namespace Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Format;
+
+namespace Lutra.Storage.Tables.Reading;
 
 /// <summary>An entry of a <see cref="SpaceSample"/>.</summary>
 /// <param name="Weight">The number of entries like it that it represents.</param>

@@ -1,4 +1,4 @@
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Reading;
 
 /// <summary>
 /// Walks entries forwards and backwards: keys ascending, versions of a key descending. Valid as long as its view. If two sources have the

@@ -1,4 +1,6 @@
-namespace Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Blobs;
+
+namespace Lutra.Storage.Tables.Reading;
 
 /// <summary>The distinct keys of a run, from the trees that have each key once.</summary>
 /// <param name="detachedFrom">Null unless the view is detached.</param>

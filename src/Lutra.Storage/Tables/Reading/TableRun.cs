@@ -1,4 +1,7 @@
-namespace Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Blobs;
+using Lutra.Storage.Tables.Format;
+
+namespace Lutra.Storage.Tables.Reading;
 
 /// <summary>Tables with disjoint keys in ascending order, as a merge writes them. A reader needs one of them for a key.</summary>
 internal sealed class TableRun(Table[] tables)

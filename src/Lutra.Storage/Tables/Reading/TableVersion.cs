@@ -1,7 +1,10 @@
 using Lutra.Raft;
 using Lutra.Storage.Files;
+using Lutra.Storage.Tables.Blobs;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Memory;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Reading;
 
 /// <summary>
 /// An immutable set of sources for reads, newest first: the active memtable, those that wait for a flush, the tables. Every rotation,

@@ -1,7 +1,12 @@
 using Lutra.Raft;
 using Lutra.Storage.Files;
+using Lutra.Storage.Tables.Ahead;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Maintenance;
+using Lutra.Storage.Tables.Memory;
+using Lutra.Storage.Tables.Skipping;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Reading;
 
 /// <summary>A consistent view of the whole store, for one thread at a time.</summary>
 /// <remarks>

@@ -1,4 +1,7 @@
-namespace Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Blobs;
+using Lutra.Storage.Tables.Format;
+
+namespace Lutra.Storage.Tables.Reading;
 
 /// <summary>
 /// Descends many trees together, level by level, and follows a sample of the subtrees within a range of keys. Subtrees that cross an end of

@@ -1,4 +1,6 @@
-namespace Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Blobs;
+
+namespace Lutra.Storage.Tables.Reading;
 
 /// <summary>How much of a value a reader needs. It may get more.</summary>
 internal enum ValuePart

@@ -1,4 +1,4 @@
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Skipping;
 
 /// <summary>Describes a range in which every key is deleted.</summary>
 /// <param name="Version">No deletion in the range has a higher version.</param>

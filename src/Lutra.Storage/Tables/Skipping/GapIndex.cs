@@ -1,6 +1,6 @@
-using Part = Lutra.Storage.Tables.KeyPartition<Lutra.Storage.Tables.Gap?>.Part;
+using Part = Lutra.Storage.Tables.Skipping.KeyPartition<Lutra.Storage.Tables.Skipping.Gap?>.Part;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Skipping;
 
 /// <summary>
 /// Remembers ranges in which every key is deleted, so that cursors seek past them (docs/design/decisions/deleted-keys.md). Readers add the

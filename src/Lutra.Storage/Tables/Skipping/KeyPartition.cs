@@ -1,4 +1,4 @@
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Skipping;
 
 /// <summary>Divides all possible keys into consecutive ranges, each with a value. It begins with one range. Not thread-safe.</summary>
 internal sealed class KeyPartition<T>

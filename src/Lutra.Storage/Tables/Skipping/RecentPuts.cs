@@ -1,6 +1,6 @@
 using Lutra.Storage.Bytes;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Skipping;
 
 /// <summary>Numbers puts, and remembers the keys of the latest ones, which a reader's view may lack. Not thread-safe.</summary>
 internal sealed class RecentPuts

@@ -1,4 +1,4 @@
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Skipping;
 
 /// <summary>The consecutive tombstones that a cursor is passing. A short run costs neither a lock nor an allocation.</summary>
 /// <param name="sequence">The <see cref="RecentPuts.Sequence"/> of the cursor's view.</param>

@@ -1,7 +1,9 @@
 using Lutra.Raft;
 using Lutra.Storage.Scheduling;
+using Lutra.Storage.Tables.Maintenance;
+using Lutra.Storage.Tables.Manifests;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Spill;
 
 /// <summary>Adds all tables of a spilled batch to the manifest. The applier then publishes them.</summary>
 internal sealed class SpillCommit(SpilledBatch batch, LogPosition applied, TableEvents events) : TableJob

@@ -1,6 +1,9 @@
 using Lutra.Storage.Scheduling;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Maintenance;
+using Lutra.Storage.Tables.Manifests;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Spill;
 
 /// <summary>Writes the next memtable of a spilled batch to a table. The manifest does not change.</summary>
 internal sealed class SpillJob(SpilledBatch batch, TableBuild build, Func<ManifestTable, Table> open, TableEvents events) : TableJob

@@ -1,6 +1,9 @@
 using Lutra.Raft;
+using Lutra.Storage.Tables.Format;
+using Lutra.Storage.Tables.Memory;
+using Lutra.Storage.Tables.Reading;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Spill;
 
 /// <summary>
 /// A batch that is too large for memory. Its puts are written to tables that neither readers nor the manifest know. One manifest edit

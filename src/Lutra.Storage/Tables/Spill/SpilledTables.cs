@@ -1,4 +1,6 @@
-namespace Lutra.Storage.Tables;
+using Lutra.Storage.Tables.Format;
+
+namespace Lutra.Storage.Tables.Spill;
 
 /// <summary>
 /// Orders the tables of a spilled batch so that they form few runs: only tables that overlap must be in order of age. The lowest partition

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Lutra.Server.Etcd;
+using Lutra.Server.Options;
 
 namespace Lutra.Acceptance.Etcd.Starting;
 

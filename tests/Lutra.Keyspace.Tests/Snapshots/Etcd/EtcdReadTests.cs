@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
-using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Snapshots.Etcd;
 using Lutra.Keyspace.Tests.Auth;
 using Lutra.Keyspace.Tests.Model;

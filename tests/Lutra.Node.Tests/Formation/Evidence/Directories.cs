@@ -1,8 +1,9 @@
 using Lutra.Node.Formation;
-using Lutra.Node.Identity;
-using Lutra.Node.Peers;
+using Lutra.Node.Formation.Identity;
+using Lutra.Node.Model;
+using Lutra.Node.Peers.Messages;
 using Lutra.Node.Platform;
-using Lutra.Node.Repair;
+using Lutra.Node.Replica.Repair;
 using Lutra.Raft;
 
 namespace Lutra.Node.Tests.Formation.Evidence;

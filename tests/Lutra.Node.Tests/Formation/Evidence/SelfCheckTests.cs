@@ -1,5 +1,5 @@
-using Lutra.Node.Identity;
-using Lutra.Node.Peers;
+using Lutra.Node.Formation.Identity;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 using static Lutra.Node.Tests.Formation.Evidence.Directories;
 

@@ -1,5 +1,6 @@
-using Lutra.Node.Identity;
+using Lutra.Node.Formation.Identity;
 using Lutra.Node.Peers;
+using Lutra.Node.Peers.Messages;
 using Lutra.Node.Tests.Peers;
 using Lutra.Raft;
 using Lutra.Simulation.Disk;

@@ -1,6 +1,7 @@
-using Lutra.Keyspace;
-using Lutra.Node.Peers;
+using Lutra.Keyspace.Views;
+using Lutra.Node.Model.Options;
 using Lutra.Node.Peers.Frames;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Tables;

@@ -1,7 +1,5 @@
-using Lutra.Keyspace;
-using Lutra.Node.Formation;
-using Lutra.Node.Leases;
-using Lutra.Node.Peers;
+using Lutra.Keyspace.Views;
+using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
 namespace Lutra.Node.Tests.Peers.Frames;

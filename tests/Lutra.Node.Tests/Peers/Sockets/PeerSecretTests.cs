@@ -1,7 +1,8 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Lutra.Node.Platform;
+using Lutra.Node.Model.Options;
+using Lutra.Node.Platform.Network;
 using Lutra.Tls;
 
 namespace Lutra.Node.Tests.Peers.Sockets;

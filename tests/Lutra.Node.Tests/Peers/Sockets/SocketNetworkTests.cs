@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Lutra.Node.Peers;
-using Lutra.Node.Platform;
+using Lutra.Node.Peers.Links;
+using Lutra.Node.Platform.Network;
 
 namespace Lutra.Node.Tests.Peers.Sockets;
 

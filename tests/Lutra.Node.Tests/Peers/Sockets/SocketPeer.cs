@@ -1,7 +1,10 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Lutra.Node.Model.Options;
 using Lutra.Node.Peers;
-using Lutra.Node.Platform;
+using Lutra.Node.Peers.Links;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Platform.Network;
 using Lutra.Raft;
 
 namespace Lutra.Node.Tests.Peers.Sockets;

@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using Lutra.Node.Platform;
+using Lutra.Node.Platform.Network;
 using Lutra.Tls;
 
 namespace Lutra.Node.Tests.Peers.Sockets;

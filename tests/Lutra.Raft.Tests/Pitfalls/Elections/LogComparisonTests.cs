@@ -11,8 +11,8 @@ public sealed class LogComparisonTests
         // n1 ends at 1@2, n2 at 9@1, n3 has nothing.
         var cluster = new TestCluster();
         var configuration = TestCluster.ConfigurationOf([1, 2, 3]);
-        cluster.Add(1, configuration, 2, Log(2));
-        cluster.Add(2, configuration, 2, Log(1, 1, 1, 1, 1, 1, 1, 1, 1));
+        cluster.Add(1, configuration, 2, LogOf(2));
+        cluster.Add(2, configuration, 2, LogOf(1, 1, 1, 1, 1, 1, 1, 1, 1));
         cluster.Add(3, configuration, 2, []);
 
         Assert.True(Grants(cluster, voter: 2, candidate: 1));

@@ -36,8 +36,8 @@ public sealed class PreVoteTests
     {
         var cluster = new TestCluster();
         var configuration = TestCluster.ConfigurationOf([1, 2, 3]);
-        cluster.Add(1, configuration, 1, Log(1));
-        cluster.Add(2, configuration, 5, Log(1, 5));
+        cluster.Add(1, configuration, 1, LogOf(1));
+        cluster.Add(2, configuration, 5, LogOf(1, 5));
 
         cluster.Deliver(new PreVoteRequest(TestCluster.IdOf(1), TestCluster.IdOf(2), new Term(2), At(1, 1)));
         var refusal = cluster.OnTheWay<PreVoteReply>(2, 1).Single();
@@ -55,9 +55,9 @@ public sealed class PreVoteTests
         // n1's log is behind. Its request names term 2, and the refusal must not start that term.
         var cluster = new TestCluster();
         var configuration = TestCluster.ConfigurationOf([1, 2, 3]);
-        cluster.Add(1, configuration, 1, Log(1));
-        cluster.Add(2, configuration, 1, Log(1, 1));
-        cluster.Add(3, configuration, 1, Log(1, 1));
+        cluster.Add(1, configuration, 1, LogOf(1));
+        cluster.Add(2, configuration, 1, LogOf(1, 1));
+        cluster.Add(3, configuration, 1, LogOf(1, 1));
         cluster.Campaign(1);
         cluster.DeliverRound();
         Assert.All(cluster.OnTheWay<PreVoteReply>(to: 1), reply => Assert.Equal((false, new Term(1)), (reply.Granted, reply.Term)));
@@ -91,7 +91,7 @@ public sealed class PreVoteTests
         // Half hold an uncommitted entry of term 3, the others are at term 7 without it.
         var cluster = new TestCluster();
         var configuration = TestCluster.ConfigurationOf([1, 2, 3, 4, 5, 6]);
-        AddHalves(cluster, configuration, Log(1, 3), Log(1));
+        AddHalves(cluster, configuration, LogOf(1, 3), LogOf(1));
         cluster.RunUntilLeader(20);
     }
 
@@ -105,7 +105,7 @@ public sealed class PreVoteTests
                 TestCluster.MemberOf(6, MemberRole.Leaving)],
             configuration.Voters);
         var joint = new Entry(Index(2), new Term(3), EntryKind.Configuration, members.Encode());
-        AddHalves(cluster, configuration, [.. Log(1), joint], Log(1));
+        AddHalves(cluster, configuration, [.. LogOf(1), joint], LogOf(1));
         cluster.RunUntilLeader(20);
         cluster.RunUntil(() => cluster.Leader is { Status.Configuration.IsJoint: false });
     }

@@ -71,7 +71,7 @@ public sealed class StickinessTests
     {
         var cluster = new TestCluster();
         var configuration = TestCluster.ConfigurationOf([1, 2, 3]);
-        cluster.Add(3, configuration, 2, Log(1));
+        cluster.Add(3, configuration, 2, LogOf(1));
         var ticks = 0;
         while (cluster[3].Status.Role == RoleName.Follower && ticks <= 2 * cluster.Options.ElectionTicks)
         {
@@ -91,7 +91,7 @@ public sealed class StickinessTests
     {
         // A candidate with an old log asks in ever higher terms, more often than the election timeout.
         var cluster = new TestCluster();
-        cluster.Add(3, TestCluster.ConfigurationOf([1, 2, 3]), 2, Log(2, 2));
+        cluster.Add(3, TestCluster.ConfigurationOf([1, 2, 3]), 2, LogOf(2, 2));
         for (var ticks = 0; ticks < 2 * cluster.Options.ElectionTicks && cluster.OnTheWay<PreVoteRequest>(3).Count == 0; ticks++)
         {
             cluster.Tick(3);

@@ -13,9 +13,9 @@ public sealed class VotingTests
     {
         var cluster = new TestCluster();
         var configuration = TestCluster.ConfigurationOf([1, 2, 3]);
-        cluster.Add(1, configuration, 1, Log(1));
+        cluster.Add(1, configuration, 1, LogOf(1));
         cluster.Add(2, configuration, 1, []);
-        cluster.Add(3, configuration, 1, Log(1));
+        cluster.Add(3, configuration, 1, LogOf(1));
 
         // n2's log is too old for n1's vote, but its term is new.
         cluster.Deliver(new VoteRequest(TestCluster.IdOf(2), TestCluster.IdOf(1), Second, LogPosition.Zero, Transfer: false));

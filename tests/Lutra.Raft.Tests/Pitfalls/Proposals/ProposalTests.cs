@@ -88,7 +88,7 @@ public sealed class ProposalTests
     {
         var cluster = new TestCluster(new RaftOptions { UncommittedBytesMax = 2 * (Entry.OverheadBytes + 3) });
         for (var number = 1; number <= 3; number++)
-            cluster.Add(number, TestCluster.ConfigurationOf([1, 2, 3]), term: 1, ClusterSteps.Log(1, 1, 1));
+            cluster.Add(number, TestCluster.ConfigurationOf([1, 2, 3]), term: 1, ClusterSteps.LogOf(1, 1, 1));
         cluster.Elect(1);
         cluster.Run(2);
         cluster.ProposeAll(1, "abc", "abc");

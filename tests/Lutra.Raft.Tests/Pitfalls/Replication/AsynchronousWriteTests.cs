@@ -10,7 +10,7 @@ public sealed class AsynchronousWriteTests
     public void L10_the_completion_of_a_replaced_entry_acknowledges_nothing()
     {
         // i5 of term 2 is on its way to n2's disk when the leader of term 3 replaces it; only the first write completes.
-        var cluster = WithSlowDisk(Log(1, 1, 1, 1), term: 2);
+        var cluster = WithSlowDisk(LogOf(1, 1, 1, 1), term: 2);
         cluster.Deliver(Append(1, 2, At(4, 1), EntryAt(5, 2)));
         cluster.Deliver(Append(3, 3, At(4, 1), EntryAt(5, 3)));
         var first = (DiskWrite)cluster[2].Disk.Pending.OfType<LogWrite>().First();
@@ -31,7 +31,7 @@ public sealed class AsynchronousWriteTests
     public void L10_not_even_when_the_replacement_is_replaced_again()
     {
         // i5 of terms 2, 3 and 4. Each completion counts only for its own write.
-        var cluster = WithSlowDisk(Log(1, 1, 1, 1), term: 2);
+        var cluster = WithSlowDisk(LogOf(1, 1, 1, 1), term: 2);
         cluster.Deliver(Append(1, 2, At(4, 1), EntryAt(5, 2), EntryAt(6, 2)));
         cluster.Deliver(Append(3, 3, At(4, 1), EntryAt(5, 3)));
         cluster.Deliver(Append(1, 4, At(4, 1), EntryAt(5, 4), EntryAt(6, 4)));
@@ -49,7 +49,7 @@ public sealed class AsynchronousWriteTests
     [Fact]
     public void L11_a_repeated_append_is_not_acknowledged_before_the_first_is_durable()
     {
-        var cluster = WithSlowDisk(Log(1), term: 1);
+        var cluster = WithSlowDisk(LogOf(1), term: 1);
         var append = Append(1, 1, At(1, 1), EntryAt(2, 1));
         cluster.Deliver(append);
         cluster.Deliver(append with { });
@@ -63,7 +63,7 @@ public sealed class AsynchronousWriteTests
     [Fact]
     public void L11_an_append_of_a_new_term_waits_for_the_term_to_be_durable()
     {
-        var cluster = WithSlowDisk(Log(1), term: 1);
+        var cluster = WithSlowDisk(LogOf(1), term: 1);
         cluster.Deliver(Append(1, 2, At(1, 1)));
         Assert.Empty(cluster.OnTheWay<AppendAccepted>(2, 1));
         while (cluster[2].Persist())

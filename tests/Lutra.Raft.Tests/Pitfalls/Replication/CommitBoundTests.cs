@@ -89,9 +89,9 @@ public sealed class CommitBoundTests
     {
         var cluster = new TestCluster();
         var configuration = TestCluster.ConfigurationOf([1, 2, 3]);
-        cluster.Add(1, configuration, 1, Log(1, 1));
-        cluster.Add(2, configuration, 1, Log(1, 1, 1, 1, 1, 1), vote: 2);
-        cluster.Add(3, configuration, 1, Log(1, 1));
+        cluster.Add(1, configuration, 1, LogOf(1, 1));
+        cluster.Add(2, configuration, 1, LogOf(1, 1, 1, 1, 1, 1), vote: 2);
+        cluster.Add(3, configuration, 1, LogOf(1, 1));
         cluster.Isolate(2);
         cluster.Elect(1);
         cluster.ProposeAll(1, "x=1", "x=2");

@@ -57,12 +57,12 @@ public sealed class ConflictHintTests
             "a prefix" => [.. mine.Take(300)],
             _ => throw new ArgumentOutOfRangeException(nameof(log), log, "Not a log."),
         };
-        cluster.Add(1, configuration, 42, Log(mine));
-        cluster.Add(3, configuration, 42, Log(1));
+        cluster.Add(1, configuration, 42, LogOf(mine));
+        cluster.Add(3, configuration, 42, LogOf(1));
         cluster.Campaign(1);
         cluster.Settle();
         Assert.Equal(RoleName.Leader, cluster[1].Status.Role);
-        cluster.Add(2, configuration, 42, Log(other));
+        cluster.Add(2, configuration, 42, LogOf(other));
         return cluster;
 
         static IEnumerable<int> Terms(int first, int count) => Enumerable.Range(0, count).Select(at => first + (2 * (at * 20 / count)));

@@ -30,9 +30,9 @@ public sealed class DurableTruncationTests
         // n2 has i5 to i9 of term 1, all the others have i5 of term 2.
         var cluster = new TestCluster();
         var configuration = TestCluster.ConfigurationOf([1, 2, 3]);
-        cluster.Add(1, configuration, 2, Log(1, 1, 1, 1, 2));
-        cluster.Add(2, configuration, 1, Log(1, 1, 1, 1, 1, 1, 1, 1, 1));
-        cluster.Add(3, configuration, 2, Log(1, 1, 1, 1, 2));
+        cluster.Add(1, configuration, 2, LogOf(1, 1, 1, 1, 2));
+        cluster.Add(2, configuration, 1, LogOf(1, 1, 1, 1, 1, 1, 1, 1, 1));
+        cluster.Add(3, configuration, 2, LogOf(1, 1, 1, 1, 2));
         cluster[2].IsDiskPaused = true;
         cluster.Elect(1);
         cluster.Run(2);
@@ -55,7 +55,7 @@ public sealed class DurableTruncationTests
     public void L15_the_new_suffix_is_written_as_a_replacement_of_the_old()
     {
         var cluster = new TestCluster();
-        cluster.Add(2, TestCluster.ConfigurationOf([1, 2, 3]), 1, Log(1, 1, 1, 1, 1)).IsDiskPaused = true;
+        cluster.Add(2, TestCluster.ConfigurationOf([1, 2, 3]), 1, LogOf(1, 1, 1, 1, 1)).IsDiskPaused = true;
         cluster.Deliver(new AppendRequest(
             TestCluster.IdOf(1), TestCluster.IdOf(2), new Term(2), At(2, 1), new[] { EntryAt(3, 2) }, LogIndex.Zero, 0));
         while (cluster[2].Persist())

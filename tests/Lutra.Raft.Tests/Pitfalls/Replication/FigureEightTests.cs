@@ -51,11 +51,11 @@ public sealed class FigureEightTests
     {
         var cluster = new TestCluster(new RaftOptions { AppendBytesMax = 1 });
         var configuration = TestCluster.ConfigurationOf([1, 2, 3, 4, 5]);
-        cluster.Add(1, configuration, 3, Log(1, 2));
-        cluster.Add(2, configuration, 3, Log(1, 2));
-        cluster.Add(3, configuration, 3, Log(1), vote: 5);
-        cluster.Add(4, configuration, 3, Log(1), vote: 5);
-        cluster.Add(5, configuration, 3, Log(1, 3), vote: 5);
+        cluster.Add(1, configuration, 3, LogOf(1, 2));
+        cluster.Add(2, configuration, 3, LogOf(1, 2));
+        cluster.Add(3, configuration, 3, LogOf(1), vote: 5);
+        cluster.Add(4, configuration, 3, LogOf(1), vote: 5);
+        cluster.Add(5, configuration, 3, LogOf(1, 3), vote: 5);
         cluster.Kill(5);
         cluster.Campaign(1);
         cluster.SettleOnly(message => message is not AppendRequest append || !isHeldBack(cluster, append));

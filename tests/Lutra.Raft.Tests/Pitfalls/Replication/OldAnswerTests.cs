@@ -69,9 +69,9 @@ public sealed class OldAnswerTests
     {
         var cluster = new TestCluster();
         var configuration = TestCluster.ConfigurationOf([1, 2, 3]);
-        cluster.Add(1, configuration, 3, Log(1, 1, 3, 3));
-        cluster.Add(2, configuration, 3, Log(1, 2, 2, 2, 2, 2));
-        cluster.Add(3, configuration, 3, Log(1));
+        cluster.Add(1, configuration, 3, LogOf(1, 1, 3, 3));
+        cluster.Add(2, configuration, 3, LogOf(1, 2, 2, 2, 2, 2));
+        cluster.Add(3, configuration, 3, LogOf(1));
         cluster.Elect(1);
 
         var heard = new List<Message>();

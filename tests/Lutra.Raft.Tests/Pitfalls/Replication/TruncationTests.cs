@@ -10,7 +10,7 @@ public sealed class TruncationTests
     [Fact]
     public void L05_a_reordered_or_shortened_append_does_not_shorten_the_log()
     {
-        var cluster = Follower(Log(1, 1), term: 1);
+        var cluster = Follower(LogOf(1, 1), term: 1);
         var first = Append(At(2, 1), [EntryAt(3, 1), EntryAt(4, 1)]);
         cluster.Deliver(first);
         cluster.Deliver(Append(At(4, 1), [EntryAt(5, 1)]));
@@ -31,7 +31,7 @@ public sealed class TruncationTests
     public void L05_a_power_cut_inside_a_replacement_loses_nothing_acknowledged(int writesKept, int entriesKept)
     {
         // n2 holds i3 and i4 of term 1 and gets i3 to i5 of term 2 instead.
-        var cluster = Follower(Log(1, 1, 1, 1), term: 1);
+        var cluster = Follower(LogOf(1, 1, 1, 1), term: 1);
         cluster[2].IsDiskPaused = true;
         cluster.Deliver(Append(At(2, 1), [EntryAt(3, 2), EntryAt(4, 2), EntryAt(5, 2)], term: 2));
         Assert.Empty(cluster.OnTheWay<AppendAccepted>());
@@ -45,7 +45,7 @@ public sealed class TruncationTests
     [Fact]
     public void L05_only_the_part_from_the_first_difference_is_replaced()
     {
-        var cluster = Follower(Log(1, 1, 1, 1, 1), term: 1);
+        var cluster = Follower(LogOf(1, 1, 1, 1, 1), term: 1);
         cluster[2].IsDiskPaused = true;
         cluster.Deliver(Append(At(1, 1), [EntryAt(2, 1), EntryAt(3, 1), EntryAt(4, 2)], term: 2));
         var write = Assert.Single(cluster[2].Disk.Pending.OfType<LogWrite>());

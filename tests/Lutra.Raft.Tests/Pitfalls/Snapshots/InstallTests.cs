@@ -52,7 +52,7 @@ public sealed class InstallTests
         var configuration = TestCluster.ConfigurationOf([1, 2, 3]);
         foreach (var number in new[] { 1, 2, 3 })
         {
-            cluster.Add(number, configuration, 1, Log([.. Enumerable.Repeat(1, 9)]));
+            cluster.Add(number, configuration, 1, LogOf([.. Enumerable.Repeat(1, 9)]));
         }
 
         cluster.Isolate(2);
@@ -137,7 +137,7 @@ public sealed class InstallTests
         var cluster = new TestCluster();
         var configuration = TestCluster.ConfigurationOf([1, 2, 3]);
         cluster.Add(1, configuration, 1, []);
-        cluster.Add(2, configuration, 1, Log([.. Enumerable.Repeat(1, 20)]), vote: 2);
+        cluster.Add(2, configuration, 1, LogOf([.. Enumerable.Repeat(1, 20)]), vote: 2);
         cluster.Add(3, configuration, 1, []);
         cluster.Isolate(2);
         cluster.Elect(1);

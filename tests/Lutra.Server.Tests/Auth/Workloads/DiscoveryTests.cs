@@ -1,5 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
-using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
 using Lutra.Server.Calls.Auth.Workloads;
 using Lutra.Tls.Tests;
 

@@ -1,4 +1,5 @@
-using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 using Lutra.Node.Admission;
 
 namespace Lutra.Server.Tests.Auth.Workloads;

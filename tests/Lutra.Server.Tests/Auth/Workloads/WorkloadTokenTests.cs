@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Lutra.Client;
-using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
 using Lutra.Server.Auth;
 using Lutra.Server.Calls.Auth.Workloads;
 using Lutra.Server.Tests.Support;

@@ -1,15 +1,15 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Runtime.InteropServices;
-using Lutra.Cli.Bench.Kubernetes.Results;
-using Lutra.Cli.Bench.Kubernetes.Store;
 using Lutra.Cli.Client;
+using Lutra.Cli.Commands.Bench.Kubernetes.Results;
+using Lutra.Cli.Commands.Bench.Kubernetes.Store;
 using Lutra.Cli.Output;
 using Lutra.Client;
 using Lutra.Client.Login;
-using static Lutra.Cli.Bench.BenchNumbers;
+using static Lutra.Cli.Commands.Bench.BenchNumbers;
 
-namespace Lutra.Cli.Bench.Kubernetes;
+namespace Lutra.Cli.Commands.Bench.Kubernetes;
 
 internal sealed class KubernetesCommand : ClientCommand
 {

@@ -1,4 +1,4 @@
-namespace Lutra.Cli.Bench.Kubernetes;
+namespace Lutra.Cli.Commands.Bench.Kubernetes;
 
 /// <summary>
 /// The modelled cluster and its timers. Sizes that are not set follow from the number of nodes: they are proportional up to Kubernetes'

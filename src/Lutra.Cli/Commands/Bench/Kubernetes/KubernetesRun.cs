@@ -1,10 +1,10 @@
 using System.Diagnostics;
-using Lutra.Cli.Bench.Kubernetes.Objects;
-using Lutra.Cli.Bench.Kubernetes.Results;
-using Lutra.Cli.Bench.Kubernetes.Store;
-using Lutra.Cli.Bench.Kubernetes.Traffic;
+using Lutra.Cli.Commands.Bench.Kubernetes.Objects;
+using Lutra.Cli.Commands.Bench.Kubernetes.Results;
+using Lutra.Cli.Commands.Bench.Kubernetes.Store;
+using Lutra.Cli.Commands.Bench.Kubernetes.Traffic;
 
-namespace Lutra.Cli.Bench.Kubernetes;
+namespace Lutra.Cli.Commands.Bench.Kubernetes;
 
 /// <summary>One run: <see cref="FillAsync"/>, then <see cref="MeasureAsync"/>.</summary>
 internal sealed class KubernetesRun : IDisposable

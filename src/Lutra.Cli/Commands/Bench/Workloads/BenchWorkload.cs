@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Lutra.Protocol.Etcd;
 
-namespace Lutra.Cli.Bench.Workloads;
+namespace Lutra.Cli.Commands.Bench.Workloads;
 
 internal abstract class BenchWorkload(BenchPlan plan) : IAsyncDisposable
 {

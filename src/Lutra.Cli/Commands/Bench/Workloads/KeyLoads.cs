@@ -2,7 +2,7 @@ using Google.Protobuf;
 using Lutra.Protocol.Etcd;
 using Wire = Lutra.Protocol.Etcd.Compare;
 
-namespace Lutra.Cli.Bench.Workloads;
+namespace Lutra.Cli.Commands.Bench.Workloads;
 
 internal sealed class PutLoad(BenchPlan plan) : BenchWorkload(plan)
 {

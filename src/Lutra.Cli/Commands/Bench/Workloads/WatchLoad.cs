@@ -4,7 +4,7 @@ using Google.Protobuf;
 using Lutra.Client.Grpc;
 using Lutra.Protocol.Etcd;
 
-namespace Lutra.Cli.Bench.Workloads;
+namespace Lutra.Cli.Commands.Bench.Workloads;
 
 /// <summary>
 /// Workers put keys that all watchers follow. Measures the time from sending a put to receiving its event, for each watcher.

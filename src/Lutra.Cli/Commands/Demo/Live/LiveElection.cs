@@ -3,7 +3,7 @@ using System.Text;
 using Lutra.Cli.Output;
 using Lutra.Raft;
 
-namespace Lutra.Cli.Demo.Live;
+namespace Lutra.Cli.Commands.Demo.Live;
 
 /// <summary>
 /// The state of the interactive election demo: selected node, speed and recent events. Independent of terminal and clock, so tests can

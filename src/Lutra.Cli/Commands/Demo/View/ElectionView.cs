@@ -1,7 +1,7 @@
-using Lutra.Cli.Demo.Live;
+using Lutra.Cli.Commands.Demo.Live;
 using Lutra.Cli.Screen;
 
-namespace Lutra.Cli.Demo.View;
+namespace Lutra.Cli.Commands.Demo.View;
 
 /// <summary>Draws the election demo for terminals of 60 by 20 cells or more.</summary>
 internal static class ElectionView

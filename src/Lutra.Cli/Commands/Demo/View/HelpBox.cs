@@ -1,6 +1,6 @@
 using Lutra.Cli.Screen;
 
-namespace Lutra.Cli.Demo.View;
+namespace Lutra.Cli.Commands.Demo.View;
 
 internal static class HelpBox
 {

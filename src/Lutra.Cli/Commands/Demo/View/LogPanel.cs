@@ -4,7 +4,7 @@ using Lutra.Cli.Client;
 using Lutra.Cli.Screen;
 using Lutra.Raft;
 
-namespace Lutra.Cli.Demo.View;
+namespace Lutra.Cli.Commands.Demo.View;
 
 /// <summary>
 /// The logs of all nodes with their entries aligned by index. An entry shows its term, in brackets if the node knows that it is committed.

@@ -1,7 +1,7 @@
 using Lutra.Cli.Screen;
 using Lutra.Raft;
 
-namespace Lutra.Cli.Demo.View;
+namespace Lutra.Cli.Commands.Demo.View;
 
 internal static class NodeBox
 {

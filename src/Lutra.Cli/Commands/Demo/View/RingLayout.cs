@@ -1,4 +1,4 @@
-namespace Lutra.Cli.Demo.View;
+namespace Lutra.Cli.Commands.Demo.View;
 
 /// <summary>A rectangle of cells.</summary>
 internal readonly record struct Area(int X, int Y, int Width, int Height)

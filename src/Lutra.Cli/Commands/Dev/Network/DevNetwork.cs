@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Lutra.Cli.Dev.Network;
+namespace Lutra.Cli.Commands.Dev.Network;
 
 /// <summary>The proxies between the nodes of a development cluster. Clients do not use them. Thread-safe.</summary>
 internal sealed class DevNetwork : IDisposable

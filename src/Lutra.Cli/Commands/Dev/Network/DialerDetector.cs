@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace Lutra.Cli.Dev.Network;
+namespace Lutra.Cli.Commands.Dev.Network;
 
 /// <summary>
 /// Finds out which node opened a connection. The first address after the HTTP head is the dialer's own (see the hello message in

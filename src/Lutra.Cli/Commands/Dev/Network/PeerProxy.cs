@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Lutra.Cli.Dev.Network;
+namespace Lutra.Cli.Commands.Dev.Network;
 
 /// <summary>Forwards a node's peer port to its client port, so that the connections of its peers can be cut or delayed.</summary>
 internal sealed class PeerProxy : IDisposable

@@ -1,6 +1,6 @@
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Jobs.Rollouts;
+namespace Lutra.Cli.Commands.Programs.Rollouts;
 
 /// <summary>Settings that a replica should try, and the state of the rollout at the same revision.</summary>
 /// <param name="PrecedesReplica">Whether these were already the current settings when the replica started.</param>

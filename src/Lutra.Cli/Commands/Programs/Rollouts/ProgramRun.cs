@@ -2,7 +2,7 @@ using System.ComponentModel;
 using Lutra.Cli.Output;
 using Lutra.Cli.Supervision;
 
-namespace Lutra.Cli.Jobs.Rollouts;
+namespace Lutra.Cli.Commands.Programs.Rollouts;
 
 /// <summary>One run of a replica's program, and whether it has become ready. Disposing stops it gracefully.</summary>
 internal sealed class ProgramRun : IAsyncDisposable

@@ -1,4 +1,6 @@
-namespace Lutra.Cli.Jobs.Rollouts;
+using Lutra.Abstractions.Failures;
+
+namespace Lutra.Cli.Commands.Programs.Rollouts;
 
 /// <summary>Keeps a replica's report in a leased key. It writes in the background, so that an outage never delays the program.</summary>
 internal sealed class Registration(RolloutStore store) : IAsyncDisposable

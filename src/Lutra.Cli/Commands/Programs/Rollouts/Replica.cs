@@ -1,7 +1,8 @@
+using Lutra.Abstractions.Failures;
 using Lutra.Cli.Output;
 using Lutra.Cli.Supervision;
 
-namespace Lutra.Cli.Jobs.Rollouts;
+namespace Lutra.Cli.Commands.Programs.Rollouts;
 
 /// <summary>
 /// Runs a program, restarts it in its turn, and records the verdict. Between stopping the program and having it ready again, it never

@@ -1,6 +1,6 @@
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Jobs.Rollouts;
+namespace Lutra.Cli.Commands.Programs.Rollouts;
 
 /// <summary>
 /// Records what <see cref="ChangeFinder"/> concludes about a running program: in the fallback file, in the rollout's keys and in the

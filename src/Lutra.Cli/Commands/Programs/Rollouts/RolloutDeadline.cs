@@ -1,4 +1,4 @@
-namespace Lutra.Cli.Jobs.Rollouts;
+namespace Lutra.Cli.Commands.Programs.Rollouts;
 
 /// <summary>When to stop waiting for a rollout. Only the default limit begins again with progress.</summary>
 internal sealed class RolloutDeadline(TimeSpan? limit, TimeProvider time)

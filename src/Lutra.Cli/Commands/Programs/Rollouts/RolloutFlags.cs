@@ -1,8 +1,8 @@
 using System.CommandLine;
+using Lutra.Abstractions.Documents;
 using Lutra.Cli.Input;
-using Lutra.Documents;
 
-namespace Lutra.Cli.Jobs.Rollouts;
+namespace Lutra.Cli.Commands.Programs.Rollouts;
 
 internal sealed record RolloutOptions(
     string Prefix, TimeSpan Grace, TimeSpan MinReady, string? Check, TimeSpan CheckTimeout, TimeSpan MinServing)

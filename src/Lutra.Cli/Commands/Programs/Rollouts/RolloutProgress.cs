@@ -1,6 +1,6 @@
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Jobs.Rollouts;
+namespace Lutra.Cli.Commands.Programs.Rollouts;
 
 /// <summary>What the reports and the shared keys say about a rollout.</summary>
 internal sealed record RolloutProgress(List<ReplicaReport> Replicas, RolloutState State, int? Expected)

@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Lutra.Cli.Jobs.Rollouts;
+namespace Lutra.Cli.Commands.Programs.Rollouts;
 
 /// <param name="Revision">The revision at which the program's settings were read.</param>
 /// <param name="Answers">The revision of the newest request for reports that the replica knew when it last read the settings.</param>

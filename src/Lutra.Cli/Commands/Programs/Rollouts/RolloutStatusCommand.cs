@@ -5,7 +5,7 @@ using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Jobs.Rollouts;
+namespace Lutra.Cli.Commands.Programs.Rollouts;
 
 /// <summary>Waits for a rollout. Only reports that answer its own request count, since an older one may predate the change.</summary>
 internal sealed class RolloutStatusCommand : ClientCommand

@@ -1,8 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Lutra.Documents;
+using Lutra.Abstractions;
+using Lutra.Abstractions.Documents;
 
-namespace Lutra.Cli.Jobs.Rollouts;
+namespace Lutra.Cli.Commands.Programs.Rollouts;
 
 /// <summary>The keys under a rollout's prefix. They refer to settings only by revision, so they reveal nothing about values.</summary>
 internal sealed class RolloutStore(ILutraClient client, string prefix)

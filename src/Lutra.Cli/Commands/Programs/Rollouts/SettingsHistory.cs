@@ -1,6 +1,6 @@
-using Lutra.Documents;
+using Lutra.Abstractions.Documents;
 
-namespace Lutra.Cli.Jobs.Rollouts;
+namespace Lutra.Cli.Commands.Programs.Rollouts;
 
 /// <summary>A replica's variables at one revision, or the reason why that revision gives none.</summary>
 internal sealed record SettingsVersion(long Revision, SortedDictionary<string, string> Variables, LutraException? Fault = null)

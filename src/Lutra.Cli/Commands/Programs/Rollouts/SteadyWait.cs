@@ -1,4 +1,4 @@
-namespace Lutra.Cli.Jobs.Rollouts;
+namespace Lutra.Cli.Commands.Programs.Rollouts;
 
 /// <summary>Finds the replicas for which <c>--steady</c> waits. Those of 0.6.0 do not report it, so they are timed here.</summary>
 internal sealed class SteadyWait(TimeProvider time)

@@ -1,8 +1,10 @@
 using System.Diagnostics;
+using Lutra.Abstractions.Coordination;
+using Lutra.Abstractions.Failures;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Jobs.Rollouts;
+namespace Lutra.Cli.Commands.Programs.Rollouts;
 
 /// <summary>The right to restart a program with new settings.</summary>
 /// <param name="Previous">The settings of the running program.</param>

@@ -1,4 +1,4 @@
-namespace Lutra.Cli.Shell.Editing;
+namespace Lutra.Cli.Commands.Shell.Editing;
 
 /// <summary>The candidates for the word at the cursor.</summary>
 /// <param name="Start">The position of the word in the line.</param>

@@ -1,4 +1,4 @@
-namespace Lutra.Cli.Shell.Editing;
+namespace Lutra.Cli.Commands.Shell.Editing;
 
 /// <summary>
 /// The lines entered before. Each is appended to a file that only the user can read, unless it may contain a password: a masked line would

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Lutra.Cli.Shell.Editing;
+namespace Lutra.Cli.Commands.Shell.Editing;
 
 /// <summary>
 /// Reads keys, and pasted text as a unit. In bracketed paste mode the terminal marks it with <c>ESC [ 200 ~</c> and <c>ESC [ 201 ~</c>.

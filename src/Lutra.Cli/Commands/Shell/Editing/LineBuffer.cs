@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Lutra.Cli.Shell.Editing;
+namespace Lutra.Cli.Commands.Shell.Editing;
 
 /// <summary>The line being edited. The cursor moves by grapheme clusters.</summary>
 internal sealed class LineBuffer

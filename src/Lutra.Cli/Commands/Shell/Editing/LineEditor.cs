@@ -1,4 +1,6 @@
-namespace Lutra.Cli.Shell.Editing;
+using Lutra.Abstractions.Values;
+
+namespace Lutra.Cli.Commands.Shell.Editing;
 
 /// <summary>
 /// Reads a line from a terminal with editing, history and completion. Output of other threads appears above the line.

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using Spectre.Console.Rendering;
 
-namespace Lutra.Cli.Shell.Editing;
+namespace Lutra.Cli.Commands.Shell.Editing;
 
 /// <summary>Draws the prompt and the line, which may wrap over several rows.</summary>
 internal sealed class LineRenderer(IShellTerminal terminal)

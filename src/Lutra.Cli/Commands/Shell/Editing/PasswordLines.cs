@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Lutra.Server.Diffs;
 
-namespace Lutra.Cli.Shell.Editing;
+namespace Lutra.Cli.Commands.Shell.Editing;
 
 /// <summary>Guesses which lines of the shell contain a password. A wrong yes costs only the line's place in the history file.</summary>
 internal static partial class PasswordLines

@@ -1,6 +1,6 @@
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Shell.Editing;
+namespace Lutra.Cli.Commands.Shell.Editing;
 
 /// <summary>The terminal functions that the line editor uses.</summary>
 internal interface IShellTerminal

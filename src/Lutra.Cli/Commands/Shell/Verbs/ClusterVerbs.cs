@@ -1,6 +1,6 @@
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Shell.Verbs;
+namespace Lutra.Cli.Commands.Shell.Verbs;
 
 internal static class ClusterVerbs
 {

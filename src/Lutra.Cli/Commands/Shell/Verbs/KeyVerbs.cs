@@ -1,7 +1,8 @@
+using Lutra.Abstractions;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Shell.Verbs;
+namespace Lutra.Cli.Commands.Shell.Verbs;
 
 internal static class KeyVerbs
 {

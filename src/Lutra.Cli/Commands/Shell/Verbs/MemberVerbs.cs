@@ -1,6 +1,7 @@
 using Lutra.Cli.Output;
+using Lutra.Node.Model;
 
-namespace Lutra.Cli.Shell.Verbs;
+namespace Lutra.Cli.Commands.Shell.Verbs;
 
 internal static class MemberVerbs
 {
@@ -33,7 +34,7 @@ internal static class MemberVerbs
 
     public static async Task<ExitCode> AddAsync(ShellContext shell, string id, string address, CancellationToken stop)
     {
-        if (Node.Label.TryParse(id, out var fault) is null)
+        if (Label.TryParse(id, out var fault) is null)
             return shell.Refuse(ExitCode.Usage, $"Invalid node ID: {id}: {fault}.");
         var done = await TryAsync(shell, "add node", new AddMember(address, id), stop);
         if (done is null)

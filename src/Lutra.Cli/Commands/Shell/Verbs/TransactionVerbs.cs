@@ -1,7 +1,7 @@
 using Lutra.Cli.Client;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Shell.Verbs;
+namespace Lutra.Cli.Commands.Shell.Verbs;
 
 /// <summary>Transactions: commands between "begin" and "commit", and "txn" with compares.</summary>
 internal static class TransactionVerbs

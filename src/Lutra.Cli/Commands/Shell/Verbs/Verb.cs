@@ -1,6 +1,6 @@
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Shell.Verbs;
+namespace Lutra.Cli.Commands.Shell.Verbs;
 
 /// <summary>A command of the shell.</summary>
 /// <param name="Names">The name, followed by its aliases.</param>

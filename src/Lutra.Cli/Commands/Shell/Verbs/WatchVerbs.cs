@@ -1,7 +1,7 @@
 using System.Globalization;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Shell.Verbs;
+namespace Lutra.Cli.Commands.Shell.Verbs;
 
 internal static class WatchVerbs
 {

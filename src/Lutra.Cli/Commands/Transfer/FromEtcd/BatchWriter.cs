@@ -1,4 +1,4 @@
-namespace Lutra.Cli.Transfer.FromEtcd;
+namespace Lutra.Cli.Commands.Transfer.FromEtcd;
 
 /// <summary>
 /// Writes keys in batches, several at a time. Retries batches with an unknown outcome, since they set the same values again.

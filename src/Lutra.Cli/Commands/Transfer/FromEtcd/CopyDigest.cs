@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 
-namespace Lutra.Cli.Transfer.FromEtcd;
+namespace Lutra.Cli.Commands.Transfer.FromEtcd;
 
 /// <summary>A hash over keys and values in order. Keys with leases are only counted, since they may expire during the copy.</summary>
 internal sealed class CopyDigest : IDisposable

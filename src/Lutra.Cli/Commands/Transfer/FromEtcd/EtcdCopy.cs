@@ -1,7 +1,8 @@
 using System.Text;
+using Lutra.Abstractions;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Transfer.FromEtcd;
+namespace Lutra.Cli.Commands.Transfer.FromEtcd;
 
 /// <param name="Prefix">The prefix of the keys in etcd. Empty: all keys.</param>
 /// <param name="IntoPrefix">The prefix that replaces it in the target.</param>

@@ -5,7 +5,7 @@ using Lutra.Cli.Output;
 using Lutra.Client;
 using Lutra.Tls;
 
-namespace Lutra.Cli.Transfer.FromEtcd;
+namespace Lutra.Cli.Commands.Transfer.FromEtcd;
 
 /// <summary>The options and output of <c>lutra import --from-etcd</c>.</summary>
 internal sealed class FromEtcdOptions

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace Lutra.Cli.Transfer.FromEtcd;
+namespace Lutra.Cli.Commands.Transfer.FromEtcd;
 
 /// <summary>Copies etcd's leases with their ids. Keeps them alive during the copy, because their holders still talk to etcd.</summary>
 internal sealed class LeaseCopier(ILutraClient source, ILutraClient target, TimeProvider time) : IAsyncDisposable

@@ -1,6 +1,6 @@
 using Lutra.Keyspace.Auth;
 
-namespace Lutra.Cli.Transfer.FromEtcd;
+namespace Lutra.Cli.Commands.Transfer.FromEtcd;
 
 /// <summary>Copies roles and users. etcd does not reveal passwords, so the copies get random ones.</summary>
 internal sealed class UserCopier(ILutraClient source, ILutraUsers target, CancellationToken cancellationToken)

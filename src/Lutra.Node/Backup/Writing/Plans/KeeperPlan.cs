@@ -1,4 +1,4 @@
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Writing.Plans;
 
 /// <summary>Decides what the <see cref="ArchiveKeeper"/> of the writer does after a survey.</summary>
 internal static class KeeperPlan

@@ -1,4 +1,6 @@
-namespace Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
+
+namespace Lutra.Node.Backup.Writing.Plans;
 
 /// <summary>Decides how a new writer continues the backup.</summary>
 internal static class ResumePlan

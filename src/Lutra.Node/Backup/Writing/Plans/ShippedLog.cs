@@ -1,4 +1,6 @@
-namespace Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
+
+namespace Lutra.Node.Backup.Writing.Plans;
 
 /// <summary>How far the log in the destination reaches, as far as this node knows.</summary>
 internal sealed record ShippedLog

@@ -1,4 +1,6 @@
-namespace Lutra.Node.Backup;
+using Lutra.Node.Backup.Format;
+
+namespace Lutra.Node.Backup.Writing.Plans;
 
 /// <summary>Decides when the log in the destination is listed, and when it gets a marker. One thread only, unless noted.</summary>
 internal sealed class ShippingSchedule(long markerIntervalMillis)

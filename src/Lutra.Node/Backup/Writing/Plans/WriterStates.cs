@@ -1,6 +1,6 @@
-using Lutra.Node.Agreement;
+using Lutra.Node.Replica.Agreement;
 
-namespace Lutra.Node.Backup;
+namespace Lutra.Node.Backup.Writing.Plans;
 
 /// <summary>The transitions between the states of a <see cref="LogShipper"/>.</summary>
 internal static class WriterStates

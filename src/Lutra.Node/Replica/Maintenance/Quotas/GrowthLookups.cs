@@ -1,8 +1,9 @@
-using Lutra.Keyspace;
-using Lutra.Keyspace.Commands;
-using Lutra.Node.Context;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Store;
+using Lutra.Keyspace.Views;
+using Lutra.Node.Replica.Context;
 
-namespace Lutra.Node.Maintenance;
+namespace Lutra.Node.Replica.Maintenance.Quotas;
 
 /// <summary>
 /// Finds out in the background which prefixes a write would enlarge, and keeps the answer until the sender repeats the write. If a value

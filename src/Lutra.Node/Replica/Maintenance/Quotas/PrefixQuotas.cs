@@ -1,8 +1,10 @@
-using Lutra.Keyspace;
+using Lutra.Abstractions.Values;
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Peers;
+using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
+using Lutra.Node.Peers.Messages;
 
-namespace Lutra.Node.Maintenance;
+namespace Lutra.Node.Replica.Maintenance.Quotas;
 
 /// <summary>
 /// The leader's check of puts against the quotas of their prefixes. Only an estimate can refuse a put, because the accepted bytes may have

@@ -1,9 +1,9 @@
-using Lutra.Keyspace;
-using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Apply;
+using Lutra.Keyspace.Model;
 using Lutra.Raft;
 using Lutra.Storage.Measures;
 
-namespace Lutra.Node.Maintenance;
+namespace Lutra.Node.Replica.Maintenance.Quotas;
 
 /// <summary>What a node knows of the space that one quota's prefix takes. A state transfer replaces it. Loop only.</summary>
 internal sealed class QuotaAccount(CountedPrefix prefix)

@@ -1,8 +1,11 @@
-using Lutra.Keyspace;
-using Lutra.Node.Context;
+using Lutra.Keyspace.Apply;
+using Lutra.Keyspace.Reads;
+using Lutra.Keyspace.Store;
+using Lutra.Node.Model.Reports;
+using Lutra.Node.Replica.Context;
 using Lutra.Raft;
 
-namespace Lutra.Node.Maintenance;
+namespace Lutra.Node.Replica.Maintenance.Quotas;
 
 /// <summary>Keeps an account for each quota, and an upper bound of its use that also holds for a new leader. Loop only.</summary>
 internal sealed class QuotaAccounts(ReplicaContext context, KeyspaceStore keyspace, RaftNode raft)

@@ -1,8 +1,8 @@
-using Lutra.Keyspace;
-using Lutra.Node.Context;
+using Lutra.Keyspace.Store;
+using Lutra.Node.Replica.Context;
 using Lutra.Raft;
 
-namespace Lutra.Node.Maintenance;
+namespace Lutra.Node.Replica.Maintenance.Quotas;
 
 /// <summary>
 /// Renews the estimates of the quotas' use. Those of prefixes that could be full are urgent for a leader, because writes depend on them.

@@ -1,9 +1,10 @@
 using System.Collections.Concurrent;
-using Lutra.Keyspace;
+using Lutra.Keyspace.Store;
+using Lutra.Keyspace.Views;
 using Lutra.Storage.Files;
 using Lutra.Storage.Scheduling;
 
-namespace Lutra.Node.Maintenance;
+namespace Lutra.Node.Replica.Maintenance.Quotas;
 
 /// <summary>Reads the tables for quotas in the background, one job in each step.</summary>
 internal sealed class QuotaStage(string name, KeyspaceStore keyspace, IScheduler scheduler) : IStage

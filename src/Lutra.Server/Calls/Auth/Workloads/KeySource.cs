@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
 using Lutra.Tls;
 
 namespace Lutra.Server.Calls.Auth.Workloads;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
-using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Model;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 

@@ -1,5 +1,5 @@
-using Lutra.Keyspace.Auth;
-using Lutra.Server.Logging;
+using Lutra.Keyspace.Model;
+using Lutra.Server.Text;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 

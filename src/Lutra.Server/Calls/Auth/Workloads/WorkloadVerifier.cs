@@ -1,8 +1,11 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
-using Lutra.Keyspace.Auth;
-using Lutra.Node;
+using Lutra.Abstractions.Values;
+using Lutra.Keyspace.Model;
 using Lutra.Node.Api;
+using Lutra.Node.Api.Audit;
+using Lutra.Node.Api.Reports;
+using Lutra.Node.Model;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 

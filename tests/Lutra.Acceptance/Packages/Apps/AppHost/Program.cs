@@ -1,4 +1,5 @@
 // Starts the application, stops and restarts nodes as the dashboard does, and prints what it sees.
+using Lutra.Abstractions.Values;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 var builder = DistributedApplication.CreateBuilder(args);

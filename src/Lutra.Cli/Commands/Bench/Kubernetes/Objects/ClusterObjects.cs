@@ -1,4 +1,4 @@
-namespace Lutra.Cli.Bench.Kubernetes.Objects;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Objects;
 
 /// <summary>The objects of the modelled cluster, as the store has acknowledged them.</summary>
 internal sealed class ClusterObjects

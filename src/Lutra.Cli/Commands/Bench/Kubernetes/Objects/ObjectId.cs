@@ -1,4 +1,4 @@
-namespace Lutra.Cli.Bench.Kubernetes.Objects;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Objects;
 
 /// <summary>Names an object within its kind. A pod that replaces another has its index and the next generation.</summary>
 internal readonly record struct ObjectId(int Index, long Generation = 0)

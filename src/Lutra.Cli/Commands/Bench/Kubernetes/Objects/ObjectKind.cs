@@ -4,7 +4,7 @@ using System.Text;
 using Google.Protobuf;
 using Lutra.Storage.Checksums;
 
-namespace Lutra.Cli.Bench.Kubernetes.Objects;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Objects;
 
 /// <summary>
 /// The keys and values of one kind of object. Both follow from the object's id and the key's version, so whatever the store returns can

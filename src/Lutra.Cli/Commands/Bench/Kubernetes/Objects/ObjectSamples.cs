@@ -1,7 +1,7 @@
 using System.Formats.Tar;
 using System.IO.Compression;
 
-namespace Lutra.Cli.Bench.Kubernetes.Objects;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Objects;
 
 /// <summary>The values that the script <c>record</c> has read from the store of a real kube-apiserver.</summary>
 internal static class ObjectSamples

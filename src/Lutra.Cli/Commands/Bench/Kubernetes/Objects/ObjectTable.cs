@@ -1,4 +1,4 @@
-namespace Lutra.Cli.Bench.Kubernetes.Objects;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Objects;
 
 /// <summary>The state of one index. Revision 0: it has no object; with a version above 0, that generation was deleted.</summary>
 internal readonly record struct ObjectState(long Revision, int Generation, int Version)

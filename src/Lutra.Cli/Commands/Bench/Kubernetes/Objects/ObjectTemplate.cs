@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace Lutra.Cli.Bench.Kubernetes.Objects;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Objects;
 
 /// <summary>
 /// Derives values from one that kube-apiserver stored, by replacing its ids, addresses, names and times. A text that the sample repeats

@@ -2,9 +2,9 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Output;
-using static Lutra.Cli.Bench.BenchNumbers;
+using static Lutra.Cli.Commands.Bench.BenchNumbers;
 
-namespace Lutra.Cli.Bench.Kubernetes.Results;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Results;
 
 /// <param name="ValueBytes">The size of all values but those of events.</param>
 internal sealed record FillResult(long Reused, long Written, long ValueBytes, TimeSpan Elapsed);

@@ -1,4 +1,4 @@
-namespace Lutra.Cli.Bench.Kubernetes.Results;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Results;
 
 /// <summary>The outcome of the traffic, and its comparison with Kubernetes' objectives.</summary>
 /// <param name="Elapsed">From the first request to the last reply.</param>

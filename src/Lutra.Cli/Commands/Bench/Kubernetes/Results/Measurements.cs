@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Lutra.Cli.Bench.Kubernetes.Results;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Results;
 
 internal enum RequestKind
 {

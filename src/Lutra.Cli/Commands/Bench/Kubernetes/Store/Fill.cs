@@ -1,9 +1,10 @@
-using Lutra.Cli.Bench.Kubernetes.Objects;
-using Lutra.Cli.Bench.Kubernetes.Traffic;
+using Lutra.Abstractions.Values;
+using Lutra.Cli.Commands.Bench.Kubernetes.Objects;
+using Lutra.Cli.Commands.Bench.Kubernetes.Traffic;
 using Lutra.Cli.Output;
 using Lutra.Protocol.Etcd;
 
-namespace Lutra.Cli.Bench.Kubernetes.Store;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Store;
 
 /// <summary>Finds the objects of earlier runs and writes those that are missing.</summary>
 internal sealed class Fill(StoreClient client, KubernetesPlan plan, ClusterObjects objects, EventWriter events, CancellationToken cancellationToken)

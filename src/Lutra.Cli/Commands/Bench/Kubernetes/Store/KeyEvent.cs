@@ -1,7 +1,7 @@
 using Lutra.Protocol.Etcd;
 using Lutra.Server.Etcd.Wire;
 
-namespace Lutra.Cli.Bench.Kubernetes.Store;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Store;
 
 /// <summary>etcd's <c>Event</c> as slices of a message.</summary>
 internal readonly record struct KeyEvent(bool IsDeletion, StoredKey Current, StoredKey? Previous)

@@ -1,8 +1,8 @@
 using Google.Protobuf;
-using Lutra.Cli.Bench.Kubernetes.Objects;
+using Lutra.Cli.Commands.Bench.Kubernetes.Objects;
 using Lutra.Protocol.Etcd;
 
-namespace Lutra.Cli.Bench.Kubernetes.Store;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Store;
 
 /// <summary>One list of a kind, in pages at one revision.</summary>
 /// <param name="found">Receives each key once: a page that fails is continued after its last key.</param>

@@ -4,7 +4,7 @@ using Lutra.Client.Grpc;
 using Lutra.Protocol.Etcd;
 using Lutra.Server.Etcd.Wire;
 
-namespace Lutra.Cli.Bench.Kubernetes.Store;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Store;
 
 /// <summary>Parses the reply to a range while it arrives, because a page of 10,000 pods has 100 MB.</summary>
 internal static class RangeReader

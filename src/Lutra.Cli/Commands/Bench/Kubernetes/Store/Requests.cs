@@ -2,7 +2,7 @@ using Google.Protobuf;
 using Lutra.Protocol.Etcd;
 using Condition = Lutra.Protocol.Etcd.Compare;
 
-namespace Lutra.Cli.Bench.Kubernetes.Store;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Store;
 
 /// <summary>Requests in the shapes that an API server gives them.</summary>
 internal static class Requests

@@ -1,7 +1,7 @@
 using Lutra.Client.Login;
 using Lutra.Tls;
 
-namespace Lutra.Cli.Bench.Kubernetes.Store;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Store;
 
 /// <summary>How the store is reached.</summary>
 /// <param name="Timeout">The time for one attempt of a call.</param>

@@ -1,12 +1,12 @@
 using System.Diagnostics;
 using Google.Protobuf;
-using Lutra.Cli.Bench.Kubernetes.Results;
 using Lutra.Cli.Client;
+using Lutra.Cli.Commands.Bench.Kubernetes.Results;
 using Lutra.Client.Grpc;
 using Lutra.Client.Login;
 using Lutra.Protocol.Etcd;
 
-namespace Lutra.Cli.Bench.Kubernetes.Store;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Store;
 
 /// <summary>
 /// The connection of one API server for one kind. Repeats a failed call at the next endpoint, and throws <see cref="LutraException"/> if

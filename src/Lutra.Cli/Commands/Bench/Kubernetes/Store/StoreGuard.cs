@@ -1,7 +1,7 @@
 using System.Text;
 using Lutra.Cli.Output;
 
-namespace Lutra.Cli.Bench.Kubernetes.Store;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Store;
 
 /// <summary>Keeps the benchmark from overwriting or compacting the data of others.</summary>
 internal sealed class StoreGuard(ILutraClient client, KubernetesPlan plan)

@@ -1,6 +1,6 @@
 using Lutra.Server.Etcd.Wire;
 
-namespace Lutra.Cli.Bench.Kubernetes.Store;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Store;
 
 /// <summary>
 /// etcd's <c>KeyValue</c> as slices of a message. Copies of all values in watches and lists would keep the garbage collector busy.

@@ -1,10 +1,10 @@
 using System.Diagnostics;
-using Lutra.Cli.Bench.Kubernetes.Objects;
-using Lutra.Cli.Bench.Kubernetes.Results;
-using Lutra.Cli.Bench.Kubernetes.Store;
+using Lutra.Cli.Commands.Bench.Kubernetes.Objects;
+using Lutra.Cli.Commands.Bench.Kubernetes.Results;
+using Lutra.Cli.Commands.Bench.Kubernetes.Store;
 using Lutra.Protocol.Etcd;
 
-namespace Lutra.Cli.Bench.Kubernetes.Traffic;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Traffic;
 
 /// <summary>Creates Kubernetes' events. Those of an API server share a lease for a while, and nobody renews it.</summary>
 internal sealed class EventWriter(KubernetesPlan plan, ObjectKind kind, Measurements measured)

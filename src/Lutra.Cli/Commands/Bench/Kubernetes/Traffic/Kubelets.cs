@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using Lutra.Cli.Bench.Kubernetes.Objects;
-using Lutra.Cli.Bench.Kubernetes.Results;
+using Lutra.Cli.Commands.Bench.Kubernetes.Objects;
+using Lutra.Cli.Commands.Bench.Kubernetes.Results;
 
-namespace Lutra.Cli.Bench.Kubernetes.Traffic;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Traffic;
 
 /// <summary>The nodes' heartbeats and status updates. Each node stays with one API server.</summary>
 internal sealed class Kubelets(KubernetesPlan plan, ClusterObjects objects, IReadOnlyList<ApiServer> servers, Measurements measured, RunTasks tasks)

@@ -1,4 +1,4 @@
-namespace Lutra.Cli.Bench.Kubernetes.Traffic;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Traffic;
 
 /// <summary>
 /// Limits the concurrent writes of an API server, as a real one does. A waiting write is only two numbers, so a store that falls behind

@@ -1,9 +1,9 @@
 using System.Diagnostics;
-using Lutra.Cli.Bench.Kubernetes.Objects;
-using Lutra.Cli.Bench.Kubernetes.Results;
-using Lutra.Cli.Bench.Kubernetes.Store;
+using Lutra.Cli.Commands.Bench.Kubernetes.Objects;
+using Lutra.Cli.Commands.Bench.Kubernetes.Results;
+using Lutra.Cli.Commands.Bench.Kubernetes.Store;
 
-namespace Lutra.Cli.Bench.Kubernetes.Traffic;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Traffic;
 
 /// <summary>Replaces pods: one deletion, one creation and five updates, each followed by a read, and five events.</summary>
 internal sealed class PodChurn(KubernetesPlan plan, ClusterObjects objects, IReadOnlyList<ApiServer> servers, EventWriter events, Measurements measured, RunTasks tasks)

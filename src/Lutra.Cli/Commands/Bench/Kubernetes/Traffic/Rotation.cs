@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace Lutra.Cli.Bench.Kubernetes.Traffic;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Traffic;
 
 /// <summary>Visits every index once in each lap, in long strides: keys that are written in their order would favour the store.</summary>
 internal sealed class Rotation

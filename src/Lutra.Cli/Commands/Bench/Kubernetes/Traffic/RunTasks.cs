@@ -1,6 +1,6 @@
 using System.Runtime.ExceptionServices;
 
-namespace Lutra.Cli.Bench.Kubernetes.Traffic;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Traffic;
 
 /// <summary>The unfinished work of a run. The first failure cancels all of it, and so does a backlog that would exhaust the memory.</summary>
 internal sealed class RunTasks(int backlogMax, CancellationToken cancellationToken) : IDisposable

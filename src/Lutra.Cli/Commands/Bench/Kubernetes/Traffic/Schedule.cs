@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Lutra.Cli.Bench.Kubernetes.Traffic;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Traffic;
 
 /// <summary>Starts periodic work at fixed times, however long earlier work takes. Work that is overdue starts at once; none is skipped.</summary>
 internal sealed class Schedule

@@ -1,12 +1,12 @@
 using System.Diagnostics;
-using Lutra.Cli.Bench.Kubernetes.Objects;
-using Lutra.Cli.Bench.Kubernetes.Results;
-using Lutra.Cli.Bench.Kubernetes.Store;
+using Lutra.Cli.Commands.Bench.Kubernetes.Objects;
+using Lutra.Cli.Commands.Bench.Kubernetes.Results;
+using Lutra.Cli.Commands.Bench.Kubernetes.Store;
 using Lutra.Client.Grpc;
 using Lutra.Protocol.Etcd;
 using Lutra.Server.Etcd.Wire;
 
-namespace Lutra.Cli.Bench.Kubernetes.Traffic;
+namespace Lutra.Cli.Commands.Bench.Kubernetes.Traffic;
 
 /// <summary>
 /// One API server's watch of one kind. It resumes after its last event when the stream breaks, and lists again if that revision has been

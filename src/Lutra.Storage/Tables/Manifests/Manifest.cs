@@ -3,7 +3,7 @@ using Lutra.Raft;
 using Lutra.Storage.Checksums;
 using Lutra.Storage.Files;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Manifests;
 
 /// <summary>
 /// The list of tables, newest first, then the blob tables, and the log position that they contain. Every edit writes the whole file again.

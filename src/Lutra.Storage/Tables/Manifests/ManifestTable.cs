@@ -1,6 +1,7 @@
 using System.Globalization;
+using Lutra.Storage.Tables.Format;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Manifests;
 
 /// <param name="Checksum">CRC32C of the whole file.</param>
 internal sealed record ManifestTable(

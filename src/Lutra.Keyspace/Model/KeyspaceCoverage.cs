@@ -1,9 +1,9 @@
 using Lutra.Raft;
 
-namespace Lutra.Keyspace;
+namespace Lutra.Keyspace.Model;
 
 /// <summary>Rare paths of the keyspace that the tests must reach; see <see cref="Mark"/>.</summary>
-internal static class CoveragePoints
+internal static class KeyspaceCoverage
 {
     public static readonly Mark LogTimeWentBack = new(MarkClass.Common);
     public static readonly Mark AlreadyCompacted = new(MarkClass.Common);

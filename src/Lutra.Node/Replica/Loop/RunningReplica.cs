@@ -1,35 +1,37 @@
-using Lutra.Keyspace;
-using Lutra.Node.Agreement;
-using Lutra.Node.Apply;
-using Lutra.Node.Context;
-using Lutra.Node.Latency;
-using Lutra.Node.Maintenance;
-using Lutra.Node.Members;
-using Lutra.Node.Peers;
-using Lutra.Node.Placement;
-using Lutra.Node.Replication;
-using Lutra.Node.Requests;
-using Lutra.Node.State;
+using Lutra.Keyspace.Store;
+using Lutra.Node.Model;
+using Lutra.Node.Model.Reports;
+using Lutra.Node.Peers.Messages;
+using Lutra.Node.Replica.Agreement;
+using Lutra.Node.Replica.Apply;
+using Lutra.Node.Replica.Context;
+using Lutra.Node.Replica.Latency;
+using Lutra.Node.Replica.Maintenance;
+using Lutra.Node.Replica.Members;
+using Lutra.Node.Replica.Placement;
+using Lutra.Node.Replica.Replication;
+using Lutra.Node.Replica.Requests;
+using Lutra.Node.Replica.State;
 using Lutra.Node.Watches;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 using Lutra.Storage.Log;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Node.Loop;
+namespace Lutra.Node.Replica.Loop;
 
 /// <summary>
 /// One member's copy of the replicated state. Connects replication, state machine and maintenance, which do not know each other, and
 /// routes the loop's inputs to them. Loop only; work finished by other threads comes back through the loop's inbox.
 /// </summary>
-internal sealed class Replica
+internal sealed class RunningReplica
 {
     private readonly ReplicaContext context;
     private readonly FormationDriver formation;
     private readonly ReplicaStatus status;
 
     /// <param name="repair">Has a corrupt table replaced; false if that is impossible.</param>
-    public Replica(ReplicaContext context, FormationDriver formation, PauseMeter pauses, Func<DamagedFileException, bool> repair)
+    public RunningReplica(ReplicaContext context, FormationDriver formation, PauseMeter pauses, Func<DamagedFileException, bool> repair)
     {
         (this.context, this.formation) = (context, formation);
         Storage = OpenStorage(repair);

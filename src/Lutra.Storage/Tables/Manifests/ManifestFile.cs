@@ -1,6 +1,6 @@
 using Lutra.Storage.Files;
 
-namespace Lutra.Storage.Tables;
+namespace Lutra.Storage.Tables.Manifests;
 
 /// <summary>The location of the manifest, and how it is read when a store opens.</summary>
 internal static class ManifestFile
