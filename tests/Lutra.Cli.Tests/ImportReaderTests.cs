@@ -76,7 +76,7 @@ public sealed class ImportReaderTests
     }
 
     [Theory]
-    [InlineData("{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":\"gr\u00fcn\",\"value\":\"2\"}", 2, "0xfc")]
+    [InlineData("{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":\"gr\u00fcn\",\"value\":\"2\"}", 2, "not UTF-8")]
     [InlineData("{\"key\":\"a\",\"value\":\"1\"}\n\nname,value\n", 3, "not valid JSON")]
     [InlineData("{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":\"b\"\n{\"key\":\"c\",\"value\":\"1\"}", 2, "not valid JSON")]
     public async Task An_error_names_its_line(string text, long line, string why)

@@ -1,6 +1,7 @@
 using System.Text;
 using Lutra.Cli.Commands.Serve;
 using Lutra.Cli.Settings;
+using Lutra.Node.Model.Options;
 
 namespace Lutra.Cli.Tests;
 
@@ -117,14 +118,27 @@ public sealed class ServeOptionsTests
     }
 
     [Fact]
-    public void A_settings_file_in_another_encoding_is_refused_with_its_line()
+    public void A_settings_file_in_another_encoding_is_refused_with_its_name()
     {
         var path = Path.GetTempFileName();
         File.WriteAllBytes(path, Encoding.Latin1.GetBytes("id = 1\ndir = /m\u00fcll"));
         Assert.Null(SettingsFile.Read(path, ServeOptions.Names, errors));
         File.Delete(path);
-        Assert.Contains("Line 2", Assert.Single(errors), StringComparison.Ordinal);
-        Assert.Contains("0xfc", errors[0], StringComparison.Ordinal);
+        Assert.StartsWith($"Cannot read {path}: it is not UTF-8", Assert.Single(errors), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_password_file_must_be_text_but_a_peer_secret_may_have_any_bytes()
+    {
+        var path = Path.GetTempFileName();
+        File.WriteAllBytes(path, Encoding.Latin1.GetBytes("gr\u00fcn"));
+        var files = OptionValues.Empty.With(OptionTable.PeerSecretFile, path, "secret").With(OptionTable.InitialRootPasswordFile, path, "root");
+        var read = SecretSetting.ReadFiles(files, errors);
+        File.Delete(path);
+        Assert.StartsWith($"root: Cannot read {path}: it is not UTF-8", Assert.Single(errors), StringComparison.Ordinal);
+
+        // Members of 0.10.0 derive their keys from the same text.
+        Assert.Equal("gr\ufffdn", read.Get(OptionTable.PeerSecret));
     }
 
     [Fact]

@@ -143,7 +143,7 @@ internal static partial class JsonSettings
             }
             catch (InvalidOperationException)
             {
-                throw SettingsDocument.Fault(line, "a string is not valid UTF-8 text.");
+                throw SettingsDocument.Fault(line, "a string is not valid UTF-8 text. Save the file as UTF-8.");
             }
         }
 

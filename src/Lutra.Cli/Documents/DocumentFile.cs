@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Unicode;
 using Lutra.Abstractions.Documents;
+using Lutra.Abstractions.Values;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
@@ -22,7 +23,7 @@ internal static class DocumentFile
     public static async Task<SettingsDocument> ReadAsync(string path, DocumentFormat? format, CancellationToken cancellationToken)
     {
         format ??= FormatOfName(path);
-        return Read(await ReadUtf8Async(path, cancellationToken), format);
+        return Parse(path, await ReadUtf8Async(path, cancellationToken), utf8 => Read(utf8, format));
     }
 
     /// <summary>Reads YAML or JSON that does not become keys.</summary>
@@ -35,7 +36,20 @@ internal static class DocumentFile
     }
 
     public static async Task<string> ReadTextAsync(string path, CancellationToken cancellationToken) =>
-        Decode(await ReadUtf8Async(path, cancellationToken));
+        Parse(path, await ReadUtf8Async(path, cancellationToken), Decode);
+
+    /// <summary>Names the file if its encoding may be why it cannot be parsed.</summary>
+    public static T Parse<T>(string path, byte[] content, Func<byte[], T> parse)
+    {
+        try
+        {
+            return parse(content);
+        }
+        catch (LutraException fault) when (!Utf8.IsValid(content))
+        {
+            throw InputFile.Unreadable(path, fault);
+        }
+    }
 
     public static SettingsDocument Read(byte[] utf8, DocumentFormat? format)
     {
@@ -51,7 +65,7 @@ internal static class DocumentFile
         };
     }
 
-    public static DocumentFormat FormatOf(string path, byte[] utf8) => FormatOfName(path) ?? FormatOfText(Decode(utf8));
+    public static DocumentFormat FormatOf(string path, byte[] utf8) => FormatOfName(path) ?? FormatOfText(Parse(path, utf8, Decode));
 
     /// <param name="typed">Write JSON with booleans and numbers.</param>
     public static string Write(StoredSettings stored, DocumentFormat format, bool typed = false) => format switch
@@ -81,7 +95,7 @@ internal static class DocumentFile
         var text = new char[utf8.Length];
         return Utf8.ToUtf16(utf8, text, out var read, out var written, replaceInvalidSequences: false) == OperationStatus.Done
             ? new string(text, 0, written)
-            : throw SettingsDocument.Fault(utf8.AsSpan(0, read).Count((byte)'\n') + 1, TextFormat.DescribeInvalid(utf8));
+            : throw SettingsDocument.Fault(utf8.AsSpan(0, read).Count((byte)'\n') + 1, $"{TextInput.NotUtf8}.");
     }
 
     private static DocumentFormat? FormatOfName(string path) => Path.GetExtension(path).ToLowerInvariant() switch

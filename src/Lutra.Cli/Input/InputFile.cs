@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Text;
+using Lutra.Abstractions.Values;
 using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Input;
@@ -21,8 +22,11 @@ internal static class InputFile
             : $"The file {FileNames.Show(path)} does not exist. Specify another, or - for standard input.");
     }
 
-    public static LutraException Unreadable(string path, Exception fault) =>
-        new(LutraError.InvalidArgument, $"{FileNames.Show(path)} cannot be read: {FileNames.Shorten(fault.Message)}", fault);
+    // The message of a decoder quotes bytes of the input.
+    public static LutraException Unreadable(string path, Exception fault) => new(
+        LutraError.InvalidArgument,
+        $"{NameOf(path)} cannot be read: {(fault is DecoderFallbackException ? $"{TextInput.NotUtf16}." : FileNames.Shorten(fault.Message))}",
+        fault);
 
     /// <summary>Reads what must fit in one request.</summary>
     /// <param name="what">Names the input at the start of a sentence.</param>
@@ -53,10 +57,12 @@ internal static class InputFile
             (start, whole) = await PeekAsync(new GZipStream(whole, CompressionMode.Decompress), cancellationToken);
         if (FileKind.FindOtherThanText(start) is { } other)
             throw new LutraException(LutraError.InvalidArgument, $"The input is {other}");
-        var (encoding, markBytes) = TextFormat.Detect(start);
+        var (encoding, markBytes) = TextInput.EncodingOf(start);
         await whole.ReadExactlyAsync(new byte[markBytes], cancellationToken);
-        return ReferenceEquals(encoding, TextFormat.Utf8) ? whole : Encoding.CreateTranscodingStream(whole, encoding, TextFormat.Utf8);
+        return encoding is UTF8Encoding ? whole : Encoding.CreateTranscodingStream(whole, encoding, TextFormat.Utf8);
     }
+
+    private static string NameOf(string path) => path == "-" ? "Standard input" : FileNames.Show(path);
 
     private static async Task<(byte[] Start, Stream Whole)> PeekAsync(Stream input, CancellationToken cancellationToken)
     {

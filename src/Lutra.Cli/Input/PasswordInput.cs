@@ -33,8 +33,7 @@ internal static class PasswordInput
         return typed.ToString();
     }
 
-    private static string Read(string prompt) => Checked(
-        !Console.IsInputRedirected ? Prompt(prompt) : (StandardInput.IsReserved ? StandardInput.Lines : Console.In).ReadLine());
+    private static string Read(string prompt) => Checked(Console.IsInputRedirected ? StandardInput.ReadPassword() : Prompt(prompt));
 
     private static string Checked(string? password) => password is { Length: > 0 } given
         ? given

@@ -1,3 +1,5 @@
+using Lutra.Abstractions.Values;
+
 namespace Lutra.Cli.Input;
 
 /// <summary>
@@ -6,22 +8,39 @@ namespace Lutra.Cli.Input;
 /// </summary>
 internal static class StandardInput
 {
-    private static readonly Lazy<TextLineReader> lines = new(() => new TextLineReader(Console.OpenStandardInput(), "standard input"));
+    private const string Name = "standard input";
+    private const int PasswordBytesMax = 64 * 1024;
+
+    private static Stream bytes = Stream.Null;
+    private static readonly Lazy<TextInput> lines = new(() => new TextInput(bytes, Name));
 
     /// <summary>Set while a command runs at a prompt, whose further commands it must not take for a value, a file or a password.</summary>
     public static bool IsReserved { get; set; }
 
-    public static TextReader Lines => Unreserved();
+    public static TextReader Lines => Unreserved(lines.Value);
 
-    /// <summary>Makes the console read a redirected input through <see cref="Lines"/>. Call once at the start of the process.</summary>
+    /// <summary>Opens the input, and makes the console read a redirected one through <see cref="Lines"/>.</summary>
     public static void Install()
     {
+        bytes = Console.OpenStandardInput();
         if (Console.IsInputRedirected)
             Console.SetIn(Lines);
     }
 
-    /// <summary>The bytes that were not read as lines.</summary>
-    public static Stream OpenRest() => Unreserved().ReadRest();
+    /// <summary>The bytes after the password, if one was read.</summary>
+    public static Stream OpenRest() => Unreserved(bytes);
+
+    /// <summary>Reads a line, and no byte after it, because a raw value may follow.</summary>
+    public static string? ReadPassword()
+    {
+        if (lines.Value.HasBegun)
+            return Lines.ReadLine();
+        var input = OpenRest();
+        List<byte> line = [];
+        while (line.Count < PasswordBytesMax && input.ReadByte() is >= 0 and not '\n' and var next)
+            line.Add((byte)next);
+        return TextInput.Decode([.. line], $"the password on {Name}").TrimEnd('\r');
+    }
 
     /// <summary>Reads a value. It may contain any bytes, so nothing is decoded.</summary>
     public static async Task<byte[]> ReadValueAsync(CancellationToken cancellationToken)
@@ -30,8 +49,8 @@ internal static class StandardInput
         return await InputFile.ReadAllAsync(input, "Standard input", cancellationToken);
     }
 
-    private static TextLineReader Unreserved() => IsReserved
+    private static T Unreserved<T>(T input) => IsReserved
         ? throw new LutraException(
             LutraError.InvalidArgument, "At the prompt, a command cannot read standard input. Give the value or the file as an argument.")
-        : lines.Value;
+        : input;
 }

@@ -1,3 +1,4 @@
+using Lutra.Abstractions.Values;
 using Lutra.Node.Model.Options;
 
 namespace Lutra.Cli.Settings;
@@ -16,7 +17,8 @@ internal static class SecretSetting
                 continue;
             if (values.OriginOf(secret) is { } direct)
                 errors.Add($"{direct} and {origin} cannot be combined.");
-            values = values.With(secret, Read(new Setting(values.Get(option)!, origin), errors), origin);
+            var content = Read(new Setting(values.Get(option)!, origin), isText: secret != OptionTable.PeerSecret, errors);
+            values = values.With(secret, content, origin);
 
             // A standby reads its file again when the password has changed.
             if (option != OptionTable.FollowUserFile)
@@ -26,15 +28,20 @@ internal static class SecretSetting
         return values;
     }
 
-    private static string? Read(Setting file, List<string> errors)
+    /// <param name="isText">False: any bytes will do, because nobody types them and all members read them alike.</param>
+    private static string? Read(Setting file, bool isText, List<string> errors)
     {
         try
         {
-            using var reader = new StreamReader(file.Text);
+            using TextReader reader = isText ? new TextInput(File.OpenRead(file.Text), file.Text) : new StreamReader(file.Text);
             var text = new char[FileCharactersMax + 1];
             if (reader.ReadBlock(text) is <= FileCharactersMax and var length)
                 return new string(text, 0, length).TrimEnd('\r', '\n');
             errors.Add($"{file.Origin}: {file.Text} has more than {FileCharactersMax} characters, so it is not a secret.");
+        }
+        catch (LutraException unreadable)
+        {
+            errors.Add($"{file.Origin}: {unreadable.Message}");
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or ArgumentException)
         {

@@ -1,3 +1,4 @@
+using Lutra.Abstractions.Values;
 using Lutra.Cli.Input;
 
 namespace Lutra.Cli.Settings;
@@ -29,7 +30,7 @@ internal sealed class SettingsFile
                 return null;
             }
 
-            using var lines = path == "-" ? StandardInput.Lines : new TextLineReader(File.OpenRead(path), path);
+            using var lines = path == "-" ? StandardInput.Lines : new TextInput(File.OpenRead(path), path);
             for (var number = 1; errors.Count - before < ErrorsMax && lines.ReadLine() is { } line; number++)
                 file.Add(line.Trim(), number, names, errors);
         }

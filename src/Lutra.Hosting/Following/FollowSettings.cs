@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Lutra.Abstractions.Values;
 using Lutra.Client;
 using Lutra.Keyspace.Commands;
 using Lutra.Node.Model.Options;
@@ -50,15 +51,25 @@ internal sealed record FollowSettings(
         }
     }
 
-    /// <summary>The user that the file has now; that of the start if it has none.</summary>
-    public ClientCredentials? ReadUser() =>
-        ClientCredentials.Parse(Reread(UserFile).TrimEnd('\r', '\n')) is ([_, ..] name, { } password) ? new(name, password) : User;
+    /// <summary>The user that the file has now; that of the start if it has none, or is no longer text.</summary>
+    public ClientCredentials? ReadUser()
+    {
+        try
+        {
+            var login = TextInput.Decode(Reread(UserFile), Names[OptionTable.FollowUserFile]).TrimEnd('\r', '\n');
+            return ClientCredentials.Parse(login) is ([_, ..] name, { } password) ? new(name, password) : User;
+        }
+        catch (LutraException)
+        {
+            return User;
+        }
+    }
 
     /// <summary>Changes with the contents of the files of credentials.</summary>
     public string ReadFingerprint()
     {
         string?[] files = [UserFile, Tls?.Files.CertificateFile, Tls?.Files.KeyFile, Tls?.Files.TrustedCaFile];
-        return Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(string.Concat(files.Select(Reread)))));
+        return Convert.ToHexString(SHA256.HashData([.. files.SelectMany(Reread)]));
     }
 
     /// <summary>How a server with these settings is more open than the source, and what to do about it; null if it is not.</summary>
@@ -77,17 +88,17 @@ internal sealed record FollowSettings(
             : null;
     }
 
-    private static string Reread(string? path)
+    private static byte[] Reread(string? path)
     {
         try
         {
             // A pipe has no length, and opening it again would block.
             return path is not null && (new FileInfo(path).ResolveLinkTarget(returnFinalTarget: true) ?? new FileInfo(path))
-                is FileInfo { Exists: true, Length: > 0 and < FileBytesMax } ? File.ReadAllText(path) : "";
+                is FileInfo { Exists: true, Length: > 0 and < FileBytesMax } ? File.ReadAllBytes(path) : [];
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            return "";
+            return [];
         }
     }
 

@@ -23,20 +23,16 @@ public sealed class BodyEncodingTests
         ];
         foreach (var (method, path, json) in requests)
         {
-            foreach (var (encoding, cause) in new[] { (Encoding.Latin1, "is not UTF-8 (byte 0xfc)"), (Encoding.Unicode, "is UTF-16") })
+            foreach (var encoding in new[] { Encoding.Latin1, Encoding.Unicode })
             {
                 using var request = new HttpRequestMessage(new HttpMethod(method), path) { Content = new ByteArrayContent(encoding.GetBytes(json)) };
                 using var response = await http.SendAsync(request);
-                Assert.Contains(cause, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+                Assert.Contains("is not UTF-8 text", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
             }
         }
     }
 
     [Fact]
-    public void Only_a_complete_text_must_not_end_within_a_character()
-    {
-        var text = new ReadOnlySequence<byte>(Encoding.UTF8.GetBytes("a" + string.Concat(Enumerable.Repeat("🦦", 2000)))[..^1]);
-        Assert.Null(Utf8Text.FindFault(text, isComplete: false));
-        Assert.Equal("not UTF-8 (byte 0xf0)", Utf8Text.FindFault(text));
-    }
+    public void The_beginning_of_a_body_may_end_within_a_character() =>
+        Assert.False(Utf8Text.IsOtherEncoding(new ReadOnlySequence<byte>("[\"ü\", \"🦦"u8[..^1].ToArray())));
 }

@@ -6,13 +6,13 @@ namespace Lutra.Server.Tests.Rest;
 public sealed class KeyTests
 {
     [Fact]
-    public async Task A_byte_order_mark_before_JSON_is_ignored_and_UTF16_is_named()
+    public async Task A_byte_order_mark_before_JSON_is_ignored_and_UTF16_is_refused()
     {
         await using var server = await RunningServer.StartAsync();
         Assert.Equal(200, (await server.SendAsync("PUT", "/key/a", "", "\uFEFF{\"value\":\"x\"}")).Status);
         Assert.Equal("x", (await server.SendAsync("GET", "/key/a")).Json.GetProperty("value").GetString());
         var refused = await RawHttp.SendAsync(server.Port, "PUT", "/key/a", "Content-Type: application/json\r\n", [0xFF, 0xFE, (byte)'{', 0]);
-        Assert.Equal((400, "The body is UTF-16. Send JSON as UTF-8."), (refused.Status, refused.Json.GetProperty("detail").GetString()));
+        Assert.Equal((400, "The body is not UTF-8 text. Send JSON as UTF-8."), (refused.Status, refused.Json.GetProperty("detail").GetString()));
     }
 
     [Fact]

@@ -1,6 +1,5 @@
-using System.Text;
+using Lutra.Abstractions.Values;
 using Lutra.Cli.Documents;
-using Lutra.Cli.Input;
 using Lutra.Cli.Settings;
 using Lutra.Node.Model.Options;
 using YamlDotNet.Core;
@@ -46,11 +45,11 @@ internal sealed class EtcdConfigFile
         {
             file.faults.Add(file.FindInvisibleFault() ?? $"{path} line {invalid.Start.Line} is not valid YAML: {invalid.Message.TrimEnd('.')}.");
         }
-        catch (DecoderFallbackException)
+        catch (LutraException unreadable)
         {
-            file.faults.Add($"--config-file is {path}, which is not UTF-8 text.");
+            file.faults.Add($"--config-file: {unreadable.Message}");
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or InvalidDataException or LutraException)
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {
             file.faults.Add($"--config-file is {path}, which cannot be read: {fault.Message}");
         }
@@ -71,7 +70,7 @@ internal sealed class EtcdConfigFile
             return;
         }
 
-        using var reader = new StreamReader(InputFile.ReadTextAsync(bytes, CancellationToken.None).GetAwaiter().GetResult(), TextFormat.Utf8);
+        using var reader = new TextInput(bytes, path);
         text = reader.ReadToEnd();
         using var yaml = new StringReader(text);
         switch (YamlValue.Read(yaml))

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text;
 using Lutra.Abstractions.Documents;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
@@ -49,11 +48,6 @@ internal abstract class SecretCommand : Command
         catch (LutraException refusal)
         {
             return (int)ErrorOutput.Report(refusal);
-        }
-        catch (DecoderFallbackException)
-        {
-            // The message of the exception quotes bytes of the input.
-            return (int)ErrorOutput.Report(Usage("The input is not UTF-8 or UTF-16 text. Encode a binary secret with base64 first."));
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or ArgumentException)
         {

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.IO.Enumeration;
 using Lutra.Abstractions.Documents;
+using Lutra.Abstractions.Values;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Extensions.Hosting.Secrets;
@@ -76,8 +77,7 @@ internal sealed class SecretEncryptCommand : SecretFileCommand
     // The line break that echo adds is not part of a password, but the last one of a certificate is part of it.
     private static string ValueOf(byte[] input)
     {
-        var (encoding, markBytes) = TextFormat.Detect(input);
-        var text = encoding.GetString(input.AsSpan(markBytes));
+        var text = TextInput.Decode(input, "standard input");
         var line = text.TrimEnd('\r', '\n');
         return line.Contains('\n', StringComparison.Ordinal) ? text : line;
     }

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Lutra.Abstractions.Documents;
+using Lutra.Abstractions.Values;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 
@@ -18,11 +19,19 @@ internal sealed partial class SettingsSource
     /// <param name="format">Null: by the file's name, or else by its first line.</param>
     public SettingsSource(string path, byte[] content, DocumentFormat? format)
     {
-        (encoding, var markBytes) = TextFormat.Detect(content);
-        byteOrderMark = content[..markBytes];
-        utf8 = Transcode(content[markBytes..], encoding, TextFormat.Utf8);
+        try
+        {
+            (encoding, var markBytes) = TextInput.EncodingOf(content);
+            byteOrderMark = content[..markBytes];
+            utf8 = Transcode(content[markBytes..], encoding, TextFormat.Utf8);
+        }
+        catch (Exception fault) when (fault is InvalidDataException or DecoderFallbackException)
+        {
+            throw InputFile.Unreadable(path, fault);
+        }
+
         this.format = format ?? DocumentFile.FormatOf(path, utf8);
-        Settings = DocumentFile.Read(utf8, this.format).Settings;
+        Settings = DocumentFile.Parse(path, utf8, text => DocumentFile.Read(text, this.format)).Settings;
     }
 
     public IReadOnlyList<Setting> Settings { get; }
@@ -82,7 +91,8 @@ internal sealed partial class SettingsSource
         _ => $"\\u{(int)found.Value[0]:x4}",
     });
 
-    private static byte[] Transcode(byte[] bytes, Encoding from, Encoding to) => from == to ? bytes : Encoding.Convert(from, to, bytes);
+    private static byte[] Transcode(byte[] bytes, Encoding from, Encoding to) =>
+        from.CodePage == to.CodePage ? bytes : Encoding.Convert(from, to, bytes);
 
     // A YAML scalar may begin with an anchor and a tag. A block may have a comment on its first line, and ends with line breaks.
     [GeneratedRegex(@"^(?<properties>(?:[&!]\S*\s+)*)(?:[|>]\S*(?<comment>[ \t]+#[^\r\n]*))?")]

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Unicode;
+using Lutra.Abstractions.Values;
 
 namespace Lutra.Cli.Commands.Transfer;
 
@@ -95,7 +96,7 @@ internal sealed class ImportEntry(long line, bool isEtcd)
         if (reader.TokenType != JsonTokenType.String)
             throw new FormatException($"\"{Property}\" is not a string");
         if (!Utf8.IsValid(reader.ValueSpan))
-            throw new FormatException($"\"{Property}\": {Input.TextFormat.DescribeInvalid(reader.ValueSpan)}");
+            throw new FormatException($"\"{Property}\": {TextInput.NotUtf8}");
         var text = new byte[reader.ValueSpan.Length];
         try
         {

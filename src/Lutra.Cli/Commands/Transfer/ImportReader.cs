@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Lutra.Abstractions.Values;
 using Lutra.Cli.Input;
 
 namespace Lutra.Cli.Commands.Transfer;
@@ -180,7 +181,7 @@ internal sealed class ImportReader(Stream input, long line = 1)
         }
         catch (DecoderFallbackException)
         {
-            throw new ImportException(line, "it is not valid UTF-16");
+            throw new ImportException(line, TextInput.NotUtf16);
         }
         catch (InvalidDataException)
         {

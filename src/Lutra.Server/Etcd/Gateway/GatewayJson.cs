@@ -47,8 +47,8 @@ internal static class GatewayJson
     /// <summary>Why a body, or its beginning, failed to parse. As in etcd, a byte order mark is refused.</summary>
     public static string ReasonOf(Exception malformed, in ReadOnlySequence<byte> json)
     {
-        if (Utf8Text.FindFault(json, isComplete: false) is { } fault)
-            return $"it is {fault}";
+        if (Utf8Text.IsOtherEncoding(json))
+            return "it is not UTF-8 text";
         if (Utf8Text.WithoutByteOrderMark(json).Length < json.Length)
             return "it begins with a byte order mark";
 

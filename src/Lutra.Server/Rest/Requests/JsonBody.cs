@@ -29,7 +29,7 @@ internal static class JsonBody
 
     /// <summary>The refusal of a body that failed to parse. A wrong encoding takes precedence over the parser's reason.</summary>
     public static RefusedException Malformed(ReadOnlySequence<byte> bytes, string reason) =>
-        new(Problem.Malformed(Utf8Text.FindFault(bytes) is { } fault ? $"The body is {fault}. Send JSON as UTF-8." : reason));
+        new(Problem.Malformed(Utf8Text.IsOtherEncoding(bytes) ? "The body is not UTF-8 text. Send JSON as UTF-8." : reason));
 
     private static TBody Parse<TBody>(ReadOnlySequence<byte> bytes, JsonTypeInfo<TBody> shape)
         where TBody : class

@@ -1,0 +1,95 @@
+using System.Text;
+
+namespace Lutra.Abstractions.Values;
+
+/// <summary>
+/// Reads text that people have saved or piped: UTF-8, unless a byte order mark says otherwise. Anything else ends the reading with a
+/// <see cref="LutraException"/>, because replaced characters would silently merge different keys or passwords.
+/// </summary>
+/// <param name="source">The name of the input in messages.</param>
+internal sealed class TextInput(Stream input, string source) : TextReader
+{
+    public const string NotUtf8 = "it is not UTF-8 text. Save it as UTF-8, or convert it, such as with: iconv -f WINDOWS-1252 -t UTF-8";
+
+    public const string NotUtf16 = "it is not valid UTF-16 text. Save it as UTF-8";
+
+    private const string ZeroBytes = "it has zero bytes, as binary files and UTF-16 without a byte order mark do. Save it as UTF-8";
+
+    private const int LineLengthMax = 16 * 1024 * 1024;
+
+    // An encoding without a mark of its own would be replaced by a lenient one when the input has UTF-8's mark.
+    private readonly StreamReader reader = new(input, new UTF8Encoding(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true));
+    private int lines;
+    private bool isAfterCarriageReturn;
+
+    /// <summary>Whether any of the input has been taken into the reader's buffer.</summary>
+    public bool HasBegun { get; private set; }
+
+    public static string Decode(byte[] bytes, string source)
+    {
+        using var text = new TextInput(new MemoryStream(bytes), source);
+        return text.ReadToEnd();
+    }
+
+    /// <summary>For parsers of bytes: the encoding of a text that begins so, which throws on invalid input, and the size of its mark.</summary>
+    /// <exception cref="InvalidDataException">It is not text.</exception>
+    public static (Encoding Encoding, int MarkBytes) EncodingOf(byte[] start)
+    {
+        using var lenient = new StreamReader(new MemoryStream(start));
+        if (lenient.ReadToEnd().Contains('\0', StringComparison.Ordinal))
+            throw new InvalidDataException($"{ZeroBytes}.");
+        var found = Encoding.GetEncoding(lenient.CurrentEncoding.CodePage, EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback);
+        return (found, start.AsSpan().StartsWith(found.Preamble) ? found.Preamble.Length : 0);
+    }
+
+    public override int Read()
+    {
+        HasBegun = true;
+        try
+        {
+            return reader.Read() switch
+            {
+                0 => throw Unreadable(ZeroBytes),
+
+                // The encodings that the reader chooses by itself replace what is invalid.
+                '\ufffd' when reader.CurrentEncoding is not UTF8Encoding => throw Unreadable(NotUtf16),
+                var next => next,
+            };
+        }
+        catch (DecoderFallbackException)
+        {
+            throw Unreadable(NotUtf8);
+        }
+    }
+
+    /// <summary>Never waits for more than the line, so lines can be typed into a pipe.</summary>
+    public override string? ReadLine()
+    {
+        var next = Read();
+        if (next == '\n' && isAfterCarriageReturn)
+            next = Read();
+        if (next < 0)
+            return null;
+        var line = new StringBuilder();
+        for (; next is not (< 0 or '\n' or '\r'); next = Read())
+        {
+            if (line.Append((char)next).Length > LineLengthMax)
+                throw new LutraException(LutraError.TooLarge, $"Line {lines + 1} of {source} is longer than {LineLengthMax} characters.");
+        }
+
+        (lines, isAfterCarriageReturn) = (lines + 1, next == '\r');
+
+        // Joined files may have a mark in the middle.
+        return line.ToString().TrimStart('\ufeff');
+    }
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing)
+            reader.Dispose();
+        base.Dispose(disposing);
+    }
+
+    private LutraException Unreadable(string cause) =>
+        new(LutraError.InvalidArgument, $"Cannot read {source}{(lines > 0 ? $" after line {lines}" : "")}: {cause}.");
+}
