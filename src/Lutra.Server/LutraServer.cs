@@ -1,5 +1,4 @@
 using Lutra.Node.Api.Host;
-using Lutra.Node.Model.Options;
 using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Diagnostics;
@@ -30,7 +29,7 @@ using Microsoft.Extensions.Logging;
 namespace Lutra.Server;
 
 /// <summary>
-/// Serves a store on one address: REST over HTTP/1.1 and HTTP/2, etcd's v3 API over gRPC, and the streams of peers. The caller owns the
+/// Serves a node on one address: REST over HTTP/1.1 and HTTP/2, etcd's v3 API over gRPC, and the streams of peers. The caller owns the
 /// node and disposes of it after the server has stopped.
 /// </summary>
 public sealed class LutraServer : IAsyncDisposable
@@ -69,11 +68,11 @@ public sealed class LutraServer : IAsyncDisposable
     /// Starts listening. Throws <see cref="ListenException"/> if it cannot or must not listen there, <see cref="FormatException"/> for an
     /// invalid address, and <see cref="ArgumentException"/> for an option out of range.
     /// </summary>
-    public static async Task<LutraServer> StartAsync(ILutraClient node, LutraServerOptions options, CancellationToken cancellationToken = default)
+    public static async Task<LutraServer> StartAsync(
+        LutraNode node, LutraServerOptions options, CancellationToken cancellationToken = default)
     {
-        if (node is LutraNode { Options: var limits })
-            options = options with { Rest = options.Rest.For(limits), Etcd = options.Etcd.For(limits) };
-        var names = (node as LutraNode)?.Options.Names ?? OptionNames.Embedded;
+        options = options with { Rest = options.Rest.For(node.Options), Etcd = options.Etcd.For(node.Options) };
+        var names = node.Options.Names;
         var addresses = ServerAddresses.Of(options, names);
         var address = addresses.First;
 
@@ -86,19 +85,18 @@ public sealed class LutraServer : IAsyncDisposable
         AspNetServer.Register(builder.Services);
         var connectionsMax = options.EffectiveConnectionsMax;
         ServerTls? serverTls = null;
-        var own = options.EtcdNode ?? (() => node as LutraNode);
-        var accounts = new ConnectionAccounts(own);
-        var unreadBytesMax = (int)accounts.All.Limits.ReadBufferBytes;
+        var accounts = new ConnectionAccounts(node);
+        var unreadBytesMax = (int)node.Clients.Limits.ReadBufferBytes;
         builder.Services.AddSingleton(services => new BoundedSockets(
-            new SharedPortTransport(services, options, addresses, node as LutraNode, () => serverTls, unreadBytesMax),
+            new SharedPortTransport(services, options, addresses, node, () => serverTls, unreadBytesMax),
             connectionsMax + OpenFileLimit.RefusedMax));
         builder.Services.AddSingleton<IConnectionListenerFactory>(static services => services.GetRequiredService<BoundedSockets>());
         builder.Services.AddSingleton(services =>
             new ServerDrain(services.GetRequiredService<BoundedSockets>(), addresses, services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping));
-        var hosts = new HostCheck(options.AllowedHosts, own, names);
+        var hosts = new HostCheck(options.AllowedHosts, node.Options);
         builder.Services.AddSingleton<IHostLifetime, SilentLifetime>();
         builder.Services.AddSingleton(services => new ClusterReports(
-            own, options, () => serverTls?.Credentials, services.GetRequiredService<ILoggerFactory>().CreateLogger("Lutra.Node")));
+            node, options, () => serverTls?.Credentials, services.GetRequiredService<ILoggerFactory>().CreateLogger("Lutra.Node")));
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = options.StopTimeout);
         Http2Server? http2 = null;
         builder.WebHost.ConfigureKestrel((_, kestrel) =>
@@ -115,10 +113,10 @@ public sealed class LutraServer : IAsyncDisposable
             var authenticator = new Authenticator(options.Auth);
             application.Lifetime.ApplicationStopped.Register(authenticator.Dispose);
             var drain = application.Services.GetRequiredService<ServerDrain>();
-            AccessRecords.Attach(own, application.Services.GetRequiredService<ILoggerFactory>(), application.Lifetime.ApplicationStopped);
-            var slowRequests = new SlowRequestLog(logger, options.Etcd.Time, own);
+            AccessRecords.Attach(node, application.Services.GetRequiredService<ILoggerFactory>(), application.Lifetime.ApplicationStopped);
+            var slowRequests = new SlowRequestLog(logger, options.Etcd.Time, node.Options);
             var hasTls = addresses.Clients is [{ AcceptsTls: true }, ..];
-            var etcd = new EtcdApi(own, authenticator, options.Etcd, hasTls, drain.EndingStreams)
+            var etcd = new EtcdApi(node, authenticator, options.Etcd, hasTls, drain.EndingStreams)
             {
                 Accounts = accounts,
                 Draining = drain.Draining,
@@ -127,10 +125,10 @@ public sealed class LutraServer : IAsyncDisposable
             var reports = application.Services.GetRequiredService<ClusterReports>();
             var lab = options.LabDirectory is { } folder ? new LabFiles(folder) : null;
             var console = options.Console
-                ? new ConsoleRoutes(own, new ConsoleAccess(addresses, own), reports, lab, options.FindYamlFault)
+                ? new ConsoleRoutes(node, new ConsoleAccess(addresses, node), reports, lab, options.FindYamlFault)
                 : null;
             var pipeline = (AspNetServer)application.Services.GetRequiredService<IServer>();
-            var api = new RestApi(node, own, authenticator, options.Rest, logger, drain.EndingStreams, drain.Draining)
+            var api = new RestApi(node, authenticator, options.Rest, logger, drain.EndingStreams, drain.Draining)
             {
                 Accounts = accounts,
                 SlowRequests = slowRequests,
@@ -142,7 +140,7 @@ public sealed class LutraServer : IAsyncDisposable
             };
             var gateway = new EtcdGateway(etcd, logger);
             var certificates = options.Tls is { } tls ? new CertificateCheck(tls.ClientCertificateRequired, names) : null;
-            http2 = new Http2Server(new GrpcServer(etcd, logger), pipeline, KestrelSetup.LimitsFor(options.Etcd, accounts.All), certificates, options.Rest.Time);
+            http2 = new Http2Server(new GrpcServer(etcd, logger), pipeline, KestrelSetup.LimitsFor(options.Etcd, node.Clients), certificates, options.Rest.Time);
             var routes = new RouteTable([.. RestRoutes.All, .. reports.Routes, .. console?.Routes ?? []]);
             application.Run(new RequestRouter(routes, api, gateway, certificates, hosts, drain.Connections).HandleAsync);
             await application.StartAsync(cancellationToken);
@@ -197,7 +195,7 @@ public sealed class LutraServer : IAsyncDisposable
         await application.DisposeAsync();
     }
 
-    private static void SetUpLogging(WebApplicationBuilder builder, LutraServerOptions options, ILutraClient node)
+    private static void SetUpLogging(WebApplicationBuilder builder, LutraServerOptions options, LutraNode node)
     {
         builder.Logging.ClearProviders();
 

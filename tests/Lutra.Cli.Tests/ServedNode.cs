@@ -26,7 +26,6 @@ internal sealed class ServedNode : IAsyncDisposable
         var server = await LutraServer.StartAsync(node, new LutraServerOptions
         {
             Address = address,
-            EtcdNode = () => node,
             Etcd = new() { TransactionOperationsMax = transactionOperationsMax },
         });
         await node.WaitUntilReadyAsync();

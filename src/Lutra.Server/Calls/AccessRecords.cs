@@ -17,11 +17,11 @@ namespace Lutra.Server.Calls;
 internal static class AccessRecords
 {
     /// <summary>Lends the server's log to a node that has none, and writes pending lines when the server has stopped.</summary>
-    public static void Attach(Func<LutraNode?> node, ILoggerFactory logging, CancellationToken stopped)
+    public static void Attach(LutraNode node, ILoggerFactory logging, CancellationToken stopped)
     {
         var logger = new PrintableLogging.Logger(logging.CreateLogger(AuditLog.Category));
-        node()?.Lifecycle.Audit.Log ??= Write;
-        stopped.Register(() => node()?.Lifecycle.Audit.Flush());
+        node.Lifecycle.Audit.Log ??= Write;
+        stopped.Register(() => node.Lifecycle.Audit.Flush());
 
         void Write(NodeEvent happened)
         {
@@ -42,11 +42,8 @@ internal static class AccessRecords
     }
 
     /// <summary>Records a request that was refused before it reached its API.</summary>
-    public static void Refuse(LutraNode? node, string call, ClientAccount client, Problem problem)
-    {
-        if (node is not null)
-            new AccessRecord(node.Lifecycle.Audit, call, client.Address).End(problem);
-    }
+    public static void Refuse(LutraNode node, string call, ClientAccount client, Problem problem) =>
+        new AccessRecord(node.Lifecycle.Audit, call, client.Address).End(problem);
 
     /// <summary>Notes who the caller claims to be, in case that authentication fails.</summary>
     public static void Claim(this AccessRecord record, in RequestCredentials given) => record.Claim(

@@ -6,12 +6,9 @@ using Microsoft.AspNetCore.Http;
 namespace Lutra.Server.Calls;
 
 /// <summary>Gives each connection an account with the node.</summary>
-/// <param name="node">Returns the node of this process. While there is none, default limits apply.</param>
-internal sealed class ConnectionAccounts(Func<LutraNode?> node)
+internal sealed class ConnectionAccounts(LutraNode node)
 {
-    private readonly Lazy<ClientAccounts> withoutNode = new(static () => new ClientAccounts(new LutraNodeOptions()));
-
-    public ClientAccounts All => node()?.Clients ?? withoutNode.Value;
+    public ClientAccounts All => node.Clients;
 
     /// <summary>Connection middleware that makes the account a feature of the connection.</summary>
     public ConnectionDelegate Use(ConnectionDelegate next) => async connection =>

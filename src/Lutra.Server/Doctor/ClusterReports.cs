@@ -1,9 +1,5 @@
 using System.Text.Json;
-using Lutra.Node.Api;
-using Lutra.Node.Api.Reports;
-using Lutra.Node.Model.Options;
 using Lutra.Node.Model.Reports;
-using Lutra.Node.Platform.Network;
 using Lutra.Protocol.Http;
 using Lutra.Protocol.Operators;
 using Lutra.Server.Calls.Auth;
@@ -17,39 +13,26 @@ namespace Lutra.Server.Doctor;
 /// <summary>Serves the reports of all members and the findings, for the console and for <c>lutra doctor</c>.</summary>
 internal sealed class ClusterReports : IAsyncDisposable
 {
-    private readonly Func<LutraNode?> node;
+    private readonly LutraNode node;
     private readonly OwnReports own;
-    private readonly HttpReports overHttp;
     private readonly MemberReports members;
     private readonly LargestPrefixes prefixes;
 
     /// <param name="clientTls">Returns the certificates of the address for clients; null without TLS.</param>
-    public ClusterReports(Func<LutraNode?> node, LutraServerOptions options, Func<Credentials?> clientTls, ILogger logger)
+    public ClusterReports(LutraNode node, LutraServerOptions options, Func<Credentials?> clientTls, ILogger logger)
     {
         this.node = node;
-        overHttp = new HttpReports(node, options.Tls, options.Rest.Time);
-        members = new MemberReports(node, overHttp);
+        members = new MemberReports(node);
         prefixes = new LargestPrefixes(node, options.Rest.Time);
         Check = new SelfCheck(node, options, clientTls, prefixes, logger);
         own = Check.Reports;
-        if (node() is { } local)
-        {
-            local.Reporter.AddServerSections = own.AddServerSections;
-            local.Reporter.OverHttp.Source = async (isForRoot, stop) =>
-                MemberReportJson.Write(await own.CreateAsync(await local.StatusAsync(stop), isForRoot, stop));
-        }
-
+        node.Reporter.AddServerSections = own.AddServerSections;
         Routes =
         [
             RestRoute.Get(OperatorPaths.Doctor, RequiredAccess.User, SendFindingsAsync) with { IsNodeStatus = true },
             RestRoute.Get(OperatorPaths.DoctorCluster, RequiredAccess.User, SendClusterAsync) with { IsNodeStatus = true },
             RestRoute.Get(OperatorPaths.Clients, RequiredAccess.User, SendClientsAsync) with { IsNodeStatus = true },
             RestRoute.Get(OperatorPaths.Usage, RequiredAccess.Keys, UsageRoute.SendAsync),
-            RestRoute.Get(PeerReports.Path, RequiredAccess.User, SendNodeAsync) with
-            {
-                IsNodeStatus = true,
-                Audience = Audience.ClientsAndPeers,
-            },
         ];
     }
 
@@ -58,12 +41,10 @@ internal sealed class ClusterReports : IAsyncDisposable
 
     public SelfCheck Check { get; }
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
-        node()?.Reporter.AddServerSections = null;
-        node()?.Reporter.OverHttp.Source = null;
-        await Check.DisposeAsync();
-        overHttp.Dispose();
+        node.Reporter.AddServerSections = null;
+        return Check.DisposeAsync();
     }
 
     /// <summary>What this node knows of its cluster, with a report of every member that answers and what is wrong.</summary>
@@ -110,35 +91,26 @@ internal sealed class ClusterReports : IAsyncDisposable
     {
         call.RequireNoQuery();
         var (_, cluster) = await CollectAsync(call, await call.Node.StatusAsync(call.Aborted), isForRoot: true, OwnReports.TimeoutMax);
-        var onlyUser = IsRoot(call) ? null : (call.Node as CallerNode)?.Caller.Name ?? "";
+        var onlyUser = IsRoot(call) ? null : call.Node.Caller.Name ?? "";
         call.Reply(ClusterClients.ReplyOf(cluster, onlyUser), DoctorJson.Format.ClientsReply);
-    }
-
-    private async Task SendNodeAsync(RestCall call)
-    {
-        call.RequireNoQuery();
-        Send(call, MemberReportJson.Write(await own.CreateAsync(await call.Node.StatusAsync(call.Aborted), IsRoot(call), call.Aborted)));
     }
 
     private async Task<(ClusterMember Asked, ClusterView Cluster)> CollectAsync(
         RestCall call, NodeStatus status, bool isForRoot, TimeSpan timeout)
     {
         var list = status.Cluster is null ? [] : (await call.Node.MembersAsync(call.Aborted)).Members;
-        var caller = new ReportCaller(isForRoot, call.Http.Request.Headers.Authorization.ToString());
-        var report = await own.CreateAsync(status, caller.IsRoot, call.Aborted);
-        var asked = ReportedMember.Own(node()?.Standing, list, report);
+        var report = await own.CreateAsync(status, isForRoot, call.Aborted);
+        var asked = ReportedMember.Own(node.Standing, list, report);
         var all = await Task.WhenAll(list.Select(member =>
-            member.Id == asked.Member.Id ? Task.FromResult(asked) : members.AskAsync(member, report, caller, timeout, call.Aborted)));
+            member.Id == asked.Member.Id ? Task.FromResult(asked) : members.AskAsync(member, report, isForRoot, timeout, call.Aborted)));
         var largest = status.Cluster is null ? [] : await prefixes.ReadableByAsync(call);
-        var names = node()?.Options.Names ?? OptionNames.Embedded;
-        return (asked.Member, new ClusterView(report, all, names) { Prefixes = largest, Quotas = QuotasReadableBy(call) });
+        return (asked.Member, new ClusterView(report, all, node.Options.Names) { Prefixes = largest, Quotas = QuotasReadableBy(call) });
     }
 
-    private QuotaUse[] QuotasReadableBy(RestCall call) => call.Node is CallerNode caller && node() is { Lifecycle.Running: { } host } local
-        ? [.. host.QuotaUses.Where(use => local.Auth.CheckRead(caller.Caller, use.Quota.Range) is null)]
-        : [];
+    private QuotaUse[] QuotasReadableBy(RestCall call) =>
+        [.. (node.Lifecycle.Running?.QuotaUses ?? []).Where(use => node.Auth.CheckRead(call.Node.Caller, use.Quota.Range) is null)];
 
-    private static bool IsRoot(RestCall call) => call.Node is CallerNode { IsRestricted: false };
+    private static bool IsRoot(RestCall call) => !call.Node.IsRestricted;
 
     private static void Send(RestCall call, byte[] json)
     {

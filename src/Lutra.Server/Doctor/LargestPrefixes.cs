@@ -2,7 +2,6 @@ using Lutra.Abstractions.Threading;
 using Lutra.Abstractions.Values;
 using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Reads;
-using Lutra.Node.Api;
 using Lutra.Node.Api.Results;
 using Lutra.Server.Rest;
 
@@ -12,7 +11,7 @@ namespace Lutra.Server.Doctor;
 /// The folders and keys that take the most space of what a user may read. They are estimated every ten seconds at most, on a thread that
 /// may wait for a slow disk.
 /// </summary>
-internal sealed class LargestPrefixes(Func<LutraNode?> node, TimeProvider time)
+internal sealed class LargestPrefixes(LutraNode node, TimeProvider time)
 {
     // Further users get no estimate until those of others have aged.
     private const int UsersMax = 16;
@@ -28,15 +27,15 @@ internal sealed class LargestPrefixes(Func<LutraNode?> node, TimeProvider time)
     // By the restricted caller, so that nobody gets an estimate of other permissions.
     private readonly Dictionary<(Caller? Caller, ulong AuthRevision, bool WithKeys), Estimate> estimates = [];
 
-    public async ValueTask<IReadOnlyList<PrefixShare>> ReadableByAsync(RestCall call) =>
-        call.Node is CallerNode caller ? await ReadAsync(caller.Caller, withKeys: true) : [];
+    public async ValueTask<IReadOnlyList<PrefixShare>> ReadableByAsync(RestCall call) => await ReadAsync(call.Node.Caller, withKeys: true);
 
     /// <summary>Only folders, because the name of a key may be a secret.</summary>
     public ValueTask<IReadOnlyList<PrefixShare>> ForLogAsync() => ReadAsync(Caller.Inside, withKeys: false);
 
     private async ValueTask<IReadOnlyList<PrefixShare>> ReadAsync(Caller caller, bool withKeys)
     {
-        if (node() is not { Auth: var auth } local || auth.CheckUser(caller) is not null)
+        var auth = node.Auth;
+        if (auth.CheckUser(caller) is not null)
             return [];
         var key = (auth.MayAll(caller) ? (Caller?)null : caller, auth.Revision, withKeys);
         Estimate? current;
@@ -49,7 +48,7 @@ internal sealed class LargestPrefixes(Func<LutraNode?> node, TimeProvider time)
                 if (estimates.Count >= UsersMax && key.Item1 is not null)
                     return [];
                 var reading = Boundary.RunOnThreadAsync(
-                    () => Read(local, auth.ReadableWithin(caller, KeyRange.All), withKeys), CancellationToken.None);
+                    () => Read(auth.ReadableWithin(caller, KeyRange.All), withKeys), CancellationToken.None);
                 var previous = current is { Reading.IsCompletedSuccessfully: true } ? current.Reading.Result : [];
                 estimates[key] = current = new Estimate(reading, time.GetTimestamp(), previous);
             }
@@ -69,11 +68,11 @@ internal sealed class LargestPrefixes(Func<LutraNode?> node, TimeProvider time)
 
     private bool IsStale(Estimate estimate) => estimate.Reading.IsCompleted && time.GetElapsedTime(estimate.Begun) > Age;
 
-    private static PrefixShare[] Read(LutraNode local, IReadOnlyList<KeyRange> ranges, bool withKeys)
+    private PrefixShare[] Read(IReadOnlyList<KeyRange> ranges, bool withKeys)
     {
         try
         {
-            var sizes = UsageRequest.SizesOf(local.Host, ranges);
+            var sizes = UsageRequest.SizesOf(node.Host, ranges);
             return [.. sizes.Largest(withKeys).Select(entry => PrefixShare.Of(entry.Name.Span, entry.Usage, sizes.Total.Bytes))];
         }
         catch (LutraException)

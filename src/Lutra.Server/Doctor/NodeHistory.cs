@@ -17,12 +17,12 @@ internal sealed class NodeHistory : IAsyncDisposable
 
     private readonly Lock gate = new();
     private readonly Queue<NodeSample> samples = new(SamplesMax);
-    private readonly Func<LutraNode?> node;
+    private readonly LutraNode node;
     private readonly TimeProvider time;
     private readonly CancellationTokenSource stopping = new();
     private readonly Task measuring;
 
-    public NodeHistory(Func<LutraNode?> node, TimeProvider time)
+    public NodeHistory(LutraNode node, TimeProvider time)
     {
         (this.node, this.time) = (node, time);
         measuring = MeasureAsync();
@@ -68,13 +68,13 @@ internal sealed class NodeHistory : IAsyncDisposable
         {
             do
             {
-                if (node() is not { } local || await MeasureAsync(local) is not { } now)
+                if (await ReportAsync() is not { } now)
                     continue;
                 var (at, cpu) = (time.GetTimestamp(), Environment.CpuUsage.TotalTime);
                 if (before is not null)
                 {
                     var sample = NodeSample.Between(before, now, time.GetElapsedTime(beforeAt, at), cpu - beforeCpu, time.GetUtcNow());
-                    Keep(sample with { DiskFree = local.Reporter.MeasureDisk()?.FreeBytes });
+                    Keep(sample with { DiskFree = node.Reporter.MeasureDisk()?.FreeBytes });
                 }
 
                 (before, beforeAt, beforeCpu) = (now, at, cpu);
@@ -88,11 +88,11 @@ internal sealed class NodeHistory : IAsyncDisposable
     }
 
     /// <returns>Null if the node has not started or has stopped.</returns>
-    private async ValueTask<NodeReport?> MeasureAsync(LutraNode local)
+    private async ValueTask<NodeReport?> ReportAsync()
     {
         try
         {
-            return await local.ReportAsync(ReportTimeout, stopping.Token);
+            return await node.ReportAsync(ReportTimeout, stopping.Token);
         }
         catch (LutraException)
         {

@@ -10,27 +10,23 @@ namespace Lutra.Server.Doctor;
 /// <summary>The report of this node, with the sections that only its server knows.</summary>
 /// <param name="server">Null: the node has none.</param>
 /// <param name="clientTls">Returns the certificates of the address for clients; null without TLS.</param>
-internal sealed class OwnReports(
-    Func<LutraNode?> node, LutraServerOptions? server, NodeHistory history, Func<Credentials?> clientTls, TimeProvider time)
+internal sealed class OwnReports(LutraNode node, LutraServerOptions? server, NodeHistory history, Func<Credentials?> clientTls)
 {
     private static readonly TimeSpan TimeoutMin = TimeSpan.FromSeconds(1.5);
 
     // Shorter than the silence after which a peer's connection is closed, and than the difference between clocks that is reported.
     public static readonly TimeSpan TimeoutMax = TimeSpan.FromSeconds(4);
 
-    private readonly long startedAt = time.GetTimestamp();
     private readonly int connectionsMax = server?.EffectiveConnectionsMax ?? 0;
     private readonly Lazy<string> tokens = new(() => DescribeTokens(server!));
 
     /// <summary>How long a node may take to report. The election timeout says which pauses the operator expects.</summary>
     public TimeSpan Timeout => TimeSpan.FromMilliseconds(
-        Math.Clamp(1.5 * (node()?.Options.ElectionTimeoutMillis ?? 0), TimeoutMin.TotalMilliseconds, TimeoutMax.TotalMilliseconds));
+        Math.Clamp(1.5 * node.Options.ElectionTimeoutMillis, TimeoutMin.TotalMilliseconds, TimeoutMax.TotalMilliseconds));
 
     public async ValueTask<MemberReport> CreateAsync(NodeStatus status, bool isForRoot, CancellationToken stop)
     {
-        var report = node() is { } local
-            ? local.Reporter.Create(local.Host, status, await local.ReportAsync(Timeout, stop), isForRoot)
-            : MemberReportSections.Create(status, time.GetUtcNow(), time.GetElapsedTime(startedAt));
+        var report = node.Reporter.Create(node.Host, status, await node.ReportAsync(Timeout, stop), isForRoot);
         AddServerSections(report, isForRoot);
         return report;
     }
@@ -38,8 +34,8 @@ internal sealed class OwnReports(
     public void AddServerSections(MemberReport report, bool isForRoot)
     {
         report.Samples = history.Read();
-        report.OpenPeers = node() is { } local ? OpenPeers.Of(local, server, clientTls()) : null;
-        if (node()?.Lifecycle.Audit.Access?.Dropped is { } lost && report.Now - lost.Last < TimeSpan.FromHours(1))
+        report.OpenPeers = OpenPeers.Of(node, server, clientTls());
+        if (node.Lifecycle.Audit.Access?.Dropped is { } lost && report.Now - lost.Last < TimeSpan.FromHours(1))
             report.AccessLogLoss = Figures.Count(lost.Count, "line") + (isForRoot ? $" ({lost.Reason})" : "");
         if (server is not { } options)
             return;
@@ -50,13 +46,12 @@ internal sealed class OwnReports(
         report.Settings.ClientCertificateRequired = options.Tls?.ClientCertificateRequired;
         if (clientTls() is { } credentials)
         {
-            report.AddCertificates(credentials, node()?.Options.Address, forPeers: false, isForRoot);
+            report.AddCertificates(credentials, node.Options.Address, forPeers: false, isForRoot);
             report.CertificateEnd = credentials.Current.Own?.TargetCertificate.NotAfter;
         }
 
-        report.FailingIssuers = node() is { } own ? [.. WorkloadVerifier.Of(own, options.Auth.Time).Check(isForRoot)] : [];
-        if (node()?.Clients is not { } clients)
-            return;
+        report.FailingIssuers = [.. WorkloadVerifier.Of(node, options.Auth.Time).Check(isForRoot)];
+        var clients = node.Clients;
         report.AddLimit(CapacityWarning.OfLimit(
             "client connections", clients.Connections, connectionsMax, "Spread the clients over more nodes. Check the open file limit."));
         if (isForRoot)

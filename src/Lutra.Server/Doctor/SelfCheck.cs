@@ -15,7 +15,7 @@ internal sealed class SelfCheck : IAsyncDisposable
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan SummaryInterval = TimeSpan.FromDays(1);
 
-    private readonly Func<LutraNode?> node;
+    private readonly LutraNode node;
     private readonly NodeHistory history;
     private readonly LargestPrefixes? prefixes;
     private readonly ILogger logger;
@@ -34,7 +34,7 @@ internal sealed class SelfCheck : IAsyncDisposable
 
     /// <summary>For a node without a server.</summary>
     public SelfCheck(LutraNode node, ILogger logger)
-        : this(() => node, server: null, clientTls: () => null, prefixes: null, logger)
+        : this(node, server: null, clientTls: () => null, prefixes: null, logger)
     {
     }
 
@@ -42,17 +42,17 @@ internal sealed class SelfCheck : IAsyncDisposable
     /// <param name="clientTls">Returns the certificates of the address for clients; null without TLS.</param>
     /// <param name="prefixes">For a daily summary in the log; null: none is written.</param>
     public SelfCheck(
-        Func<LutraNode?> node, LutraServerOptions? server, Func<Credentials?> clientTls, LargestPrefixes? prefixes, ILogger logger)
+        LutraNode node, LutraServerOptions? server, Func<Credentials?> clientTls, LargestPrefixes? prefixes, ILogger logger)
     {
         this.node = node;
         this.prefixes = prefixes;
         this.logger = logger;
         time = server?.Rest.Time ?? TimeProvider.System;
         history = new NodeHistory(node, time);
-        Reports = new OwnReports(node, server, history, clientTls, time);
+        Reports = new OwnReports(node, server, history, clientTls);
         findings = new FindingLog(logger, time, isPrompt: server is not null);
         failures = new LogInterval(time);
-        checking = CheckAsync();
+        checking = RunAsync();
     }
 
     public OwnReports Reports { get; }
@@ -71,16 +71,13 @@ internal sealed class SelfCheck : IAsyncDisposable
         await history.DisposeAsync();
     }
 
-    private async Task CheckAsync()
+    private async Task RunAsync()
     {
         using var timer = new PeriodicTimer(Interval, time);
         try
         {
             while (await timer.WaitForNextTickAsync(stopping.Token))
-            {
-                if (node() is { } local)
-                    await CheckAsync(local);
-            }
+                await CheckAsync();
         }
         catch (OperationCanceledException)
         {
@@ -88,18 +85,18 @@ internal sealed class SelfCheck : IAsyncDisposable
         }
     }
 
-    private async Task CheckAsync(LutraNode local)
+    private async Task CheckAsync()
     {
         try
         {
-            await AskAsync(local);
+            await AskAsync();
             if (status?.Cluster is null)
                 return;
-            endedLeases.Forget(local);
+            endedLeases.Forget(node);
             var report = await Reports.CreateAsync(status, isForRoot: true, stopping.Token);
-            var own = ReportedMember.Own(local.Standing, members, report);
+            var own = ReportedMember.Own(node.Standing, members, report);
             ReportedMember[] all = [.. members.Select(member => member.Id == own.Member.Id ? own : ReportedMember.SeenBy(report, member))];
-            var cluster = new ClusterView(report, all, local.Options.Names) { Quotas = local.Host.QuotaUses };
+            var cluster = new ClusterView(report, all, node.Options.Names) { Quotas = node.Host.QuotaUses };
             latest = ClusterCheck.Run(cluster);
             findings.Update(latest, cluster);
             faults = [.. latest.Where(finding => finding.AffectsHealth && findings.HasLasted(finding))];
@@ -123,13 +120,13 @@ internal sealed class SelfCheck : IAsyncDisposable
     }
 
     /// <summary>Keeps the previous answers if the node's loop hangs. Its report says that it does.</summary>
-    private async Task AskAsync(LutraNode local)
+    private async Task AskAsync()
     {
         using var late = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token);
         late.CancelAfter(Interval);
         try
         {
-            (status, members) = (await local.StatusAsync(late.Token), (await local.MembersAsync(late.Token)).Members);
+            (status, members) = (await node.StatusAsync(late.Token), (await node.MembersAsync(late.Token)).Members);
         }
         catch (OperationCanceledException) when (!stopping.IsCancellationRequested)
         {

@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using Lutra.Keyspace.Reads;
-using Lutra.Node.Api;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest;
 
@@ -22,9 +21,7 @@ internal static class UsageRoute
             throw new RefusedException(Problem.Malformed($"'limit' must be from 1 to {EntriesMax}, not {limit}."));
         RestCall.CheckKeySize(prefix.Length);
         call.Count(KeyRange.Prefix(prefix));
-        if (call.Node is not CallerNode node || call.Api.LocalNode() is not { } local)
-            throw new RefusedException(Problem.NoSuchPath);
-
+        var (node, local) = (call.Node, call.Api.Node);
         var found = await node.UsageAsync(prefix, (int)limit, call.Aborted);
         var quotas = local.Host.QuotaUses
             .Where(use => Overlap(use.Quota.Range.From.Span, prefix) && local.Auth.CheckRead(node.Caller, use.Quota.Range) is null)

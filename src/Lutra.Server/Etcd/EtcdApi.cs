@@ -18,16 +18,13 @@ namespace Lutra.Server.Etcd;
 /// <summary>etcd's v3 API over a node: all served methods by their path.</summary>
 internal sealed class EtcdApi
 {
-    private readonly Func<LutraNode?> node;
-
-    /// <param name="node">Returns the node behind the API, or null before it has started.</param>
     /// <param name="authenticator">Shared with the REST API.</param>
     /// <param name="hasTls">Whether clients use TLS; assumed to be the same on every node.</param>
     /// <param name="stopping">Cancelled when the host begins to stop; it ends long-running calls.</param>
-    public EtcdApi(Func<LutraNode?> node, Authenticator authenticator, EtcdFaceOptions options, bool hasTls, CancellationToken stopping)
+    public EtcdApi(LutraNode node, Authenticator authenticator, EtcdFaceOptions options, bool hasTls, CancellationToken stopping)
     {
         HasTls = hasTls;
-        this.node = node;
+        Node = node;
         Authenticator = authenticator;
         Accounts = new ConnectionAccounts(node);
         Options = options;
@@ -62,10 +59,10 @@ internal sealed class EtcdApi
     /// <summary>The full names of the services in <see cref="Methods"/>.</summary>
     public FrozenSet<string> Services { get; }
 
-    public LutraNode? Node => node();
+    public LutraNode Node { get; }
 
     /// <summary>The longest that a request waits, apart from long-running ones.</summary>
-    public TimeSpan RequestTimeout => TimeSpan.FromMilliseconds(Accounts.All.Options.RequestTimeoutMillis);
+    public TimeSpan RequestTimeout => TimeSpan.FromMilliseconds(Node.Options.RequestTimeoutMillis);
 
     private static IEnumerable<EtcdMethod> AllMethods() =>
     [

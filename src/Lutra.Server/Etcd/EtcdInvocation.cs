@@ -22,10 +22,12 @@ internal sealed class EtcdInvocation(
     public async Task RunAsync(EtcdMethod method, MessageReader requests)
     {
         // The refusal is not "no leader", because etcd's Go client would end the watches that it is resuming instead of trying again.
-        if (method is StreamingMethod { RequiresCluster: true } && api.Node is { } starting
-            && !await LeaderWait.WaitForStartAsync(starting, EtcdCall.RequiresLeader(metadata), aborted))
+        if (method is StreamingMethod { RequiresCluster: true }
+            && !await LeaderWait.WaitForStartAsync(api.Node, EtcdCall.RequiresLeader(metadata), aborted))
             throw new GrpcException(GrpcStatusCode.Unavailable, "This node has had no leader since it started.");
-        using var leaderless = method.IsOpenEnded && EtcdCall.RequiresLeader(metadata) ? StartLeaderTimeout() : null;
+        using var leaderless = method.IsOpenEnded && EtcdCall.RequiresLeader(metadata)
+            ? LeaderTimeout.Start(api.Node, api.Options.Time)
+            : null;
         using var linked = leaderless is not null
             ? CancellationTokenSource.CreateLinkedTokenSource(aborted, deadline?.Token ?? default, leaderless.Token)
             : deadline is null ? null : CancellationTokenSource.CreateLinkedTokenSource(aborted, deadline.Token);
@@ -34,7 +36,7 @@ internal sealed class EtcdInvocation(
         var began = api.SlowRequests?.Begin() ?? 0;
         try
         {
-            var node = api.Node ?? throw new GrpcException(EtcdErrors.NoLeader);
+            var node = api.Node;
             call = new EtcdCall(api, node, client, metadata, certificate, reply, linked?.Token ?? aborted)
             {
                 MethodPath = method.Path,
@@ -126,6 +128,4 @@ internal sealed class EtcdInvocation(
         var load = call?.Load ?? client.Count(method.Path, call?.Node.Caller.Name, key: []);
         return load.CountFailure(isLate ? AccessRecords.CodeOf(GrpcStatusCode.DeadlineExceeded) : CodeOf(failure));
     }
-
-    private LeaderTimeout? StartLeaderTimeout() => api.Node is { } node ? LeaderTimeout.Start(node, api.Options.Time) : null;
 }

@@ -28,8 +28,8 @@ internal sealed class RequestRouter(
             return Task.CompletedTask;
         }
 
-        return match.Audience != Audience.Peers && rest.LocalNode() is { Lifecycle.IsAboutToCreate: true } starting
-            ? ServeAfterCreationAsync(http, match, starting)
+        return match.Audience != Audience.Peers && rest.Node.Lifecycle.IsAboutToCreate
+            ? ServeAfterCreationAsync(http, match)
             : ServeAsync(http, match);
     }
 
@@ -37,13 +37,13 @@ internal sealed class RequestRouter(
     {
         var client = rest.Accounts.Of(http);
         var call = match.Route?.Name ?? PrintableText.Shorten($"{http.Request.Method} /{match.Target.FirstSegment}");
-        AccessRecords.Refuse(rest.LocalNode(), call, client, refusal);
+        AccessRecords.Refuse(rest.Node, call, client, refusal);
         client.CountFailure(match.Route?.Name ?? FailedCalls.UnknownRequest, refusal.Code);
     }
 
-    private async Task ServeAfterCreationAsync(HttpContext http, RouteMatch match, LutraNode starting)
+    private async Task ServeAfterCreationAsync(HttpContext http, RouteMatch match)
     {
-        await starting.Lifecycle.WaitForCreationAsync(http.RequestAborted);
+        await rest.Node.Lifecycle.WaitForCreationAsync(http.RequestAborted);
         await ServeAsync(http, match);
     }
 

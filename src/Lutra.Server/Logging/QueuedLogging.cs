@@ -5,17 +5,17 @@ using Microsoft.Extensions.Logging;
 namespace Lutra.Server.Logging;
 
 /// <summary>
-/// Logs through a <see cref="LogQueue"/>, so that no request or connection waits for the sink. It shares the queue of a local node, which
+/// Logs through a <see cref="LogQueue"/>, so that no request or connection waits for the sink. It shares the node's queue, which
 /// keeps their lines in order.
 /// </summary>
 internal sealed class QueuedLogging : ILoggerFactory
 {
     private readonly ILoggerFactory inner;
 
-    public QueuedLogging(ILoggerFactory inner, ILutraClient store)
+    public QueuedLogging(ILoggerFactory inner, LutraNode node)
     {
         this.inner = inner;
-        Queue = (store as LutraNode)?.Lifecycle.LogQueue ?? new LogQueue();
+        Queue = node.Lifecycle.LogQueue;
         Queue.Warn ??= inner.CreateLogger("Lutra.Server").LinesDropped;
     }
 

@@ -1,34 +1,21 @@
 using Lutra.Abstractions.Threading;
 using Lutra.Node.Admission;
-using Lutra.Node.Model.Options;
 using Lutra.Server.Text;
 using Microsoft.Extensions.Logging;
 
 namespace Lutra.Server.Logging;
 
 /// <summary>A request that exceeds the threshold begins an interval of ten seconds, whose slowest request is logged. Thread-safe.</summary>
-/// <param name="node">Returns the node of this process, which has the threshold, or null.</param>
-internal sealed class SlowRequestLog(ILogger logger, TimeProvider time, Func<LutraNode?> node)
+internal sealed class SlowRequestLog(ILogger logger, TimeProvider time, LutraNodeOptions options)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
     private readonly Lock gate = new();
+    private readonly TimeSpan threshold = options.SlowRequestThreshold;
     private (TimeSpan Took, string Request, long RequestBytes, long ResponseBytes) slowest;
-    private LutraNodeOptions? options;
-    private TimeSpan threshold = OptionTable.SlowRequestThreshold.Default;
     private long count;
     private ITimer? timer;
     private bool isStopped;
-
-    private TimeSpan Threshold
-    {
-        get
-        {
-            if (options is null && node() is { } local)
-                (threshold, options) = (local.Options.Get(OptionTable.SlowRequestThreshold), local.Options);
-            return threshold;
-        }
-    }
 
     public long Begin() => time.GetTimestamp();
 
@@ -38,7 +25,7 @@ internal sealed class SlowRequestLog(ILogger logger, TimeProvider time, Func<Lut
         var took = time.GetElapsedTime(began);
         load.Add(LoadCount.Ticks, took.Ticks);
         load.Add(LoadCount.SentBytes, responseBytes);
-        if (took < Threshold)
+        if (took < threshold)
             return;
         lock (gate)
         {

@@ -101,9 +101,6 @@ public sealed record LutraServerOptions
 
     public EtcdFaceOptions Etcd { get; init; } = new();
 
-    /// <summary>The node behind etcd's API and authentication. Null: the served store, if it is a node of this process.</summary>
-    internal Func<LutraNode?>? EtcdNode { get; init; }
-
     /// <summary>Checks YAML for the console. The program supplies it, so that the libraries do not depend on a YAML parser.</summary>
     internal Func<string, string?>? FindYamlFault { get; init; }
 

@@ -1,5 +1,4 @@
 using Lutra.Node.Model.Options;
-using Lutra.Node.Model.Reports;
 using Lutra.Server.Rest.Health;
 using Lutra.Tls;
 
@@ -31,11 +30,6 @@ public sealed record RestFaceOptions
     /// and the result of checking its certificate. The connection is closed when the task ends. Null: peers do not connect here.
     /// </summary>
     internal Func<Stream, string, PeerProof, Task>? PeerDoor { get; init; }
-
-    /// <summary>
-    /// Returns the node's metrics within the given time. Null: those of the served store, if it is a node of this process.
-    /// </summary>
-    internal Func<TimeSpan, CancellationToken, ValueTask<NodeReport>>? Report { get; init; }
 
     /// <summary>The clock for timeouts.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;

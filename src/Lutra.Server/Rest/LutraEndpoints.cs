@@ -20,11 +20,12 @@ public static class LutraEndpoints
     /// <summary>
     /// Maps the REST API of <paramref name="node"/> under <paramref name="prefix"/> (such as <c>"/store"</c>; <c>""</c> is the root). The
     /// host routes requests first, so a key with dot segments must be sent as <c>/key?key_base64=</c>. Lower limits of the host apply, such
-    /// as Kestrel's default request line of 8 KiB. Peer streams are closed when the application stops.
+    /// as Kestrel's default request line of 8 KiB. Peers cannot connect through it.
     /// </summary>
     /// <returns>For conventions, such as authorization.</returns>
     public static IEndpointConventionBuilder MapLutra(
-        this IEndpointRouteBuilder endpoints, ILutraClient node, string prefix = "", RestFaceOptions? options = null, AuthOptions? auth = null)
+        this IEndpointRouteBuilder endpoints, LutraNode node, string prefix = "", RestFaceOptions? options = null,
+        AuthOptions? auth = null)
     {
         if (prefix.Length > 0 && (prefix[0] != '/' || prefix[^1] == '/' || prefix.AsSpan().ContainsAny(NotInPrefixes)))
             throw new ArgumentException($"The prefix '{prefix}' must start with a slash, must not end with one, and must not need escapes.", nameof(prefix));
@@ -34,13 +35,13 @@ public static class LutraEndpoints
         var stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None;
         var authenticator = new Authenticator(auth ?? new AuthOptions());
         stopping.Register(authenticator.Dispose);
-        var api = new RestApi(node, () => node as LutraNode, authenticator, options ?? new RestFaceOptions(), logger, stopping);
+        var api = new RestApi(node, authenticator, options ?? new RestFaceOptions(), logger, stopping);
 
         var stopped = services.GetService<IHostApplicationLifetime>()?.ApplicationStopped ?? CancellationToken.None;
 
         // Callbacks run in reverse order, so this one follows the last audit lines.
         stopped.Register(() => logging.Queue.FlushAsync().GetAwaiter().GetResult());
-        AccessRecords.Attach(api.LocalNode, logging, stopped);
+        AccessRecords.Attach(node, logging, stopped);
         var group = endpoints.MapGroup(prefix);
         foreach (var path in RestRoutes.Table.Paths)
         {

@@ -2,7 +2,6 @@ using Lutra.Keyspace.Model;
 using Lutra.Node.Admission;
 using Lutra.Node.Api;
 using Lutra.Node.Api.Audit;
-using Lutra.Node.Model.Reports;
 using Lutra.Protocol.Http;
 using Lutra.Protocol.Operators;
 using Lutra.Server.Calls;
@@ -22,39 +21,34 @@ using Microsoft.Extensions.ObjectPool;
 
 namespace Lutra.Server.Rest;
 
-/// <summary>The REST API over a store: authenticates the caller, runs the route, and turns every failure into an answer.</summary>
+/// <summary>The REST API over a node: authenticates the caller, runs the route, and turns every failure into an answer.</summary>
 internal sealed class RestApi
 {
     // A cache may keep a response, but must ask the node before it uses it.
     private const string NoCache = "no-cache";
 
     /// <param name="stopping">Cancelled when the host begins to stop.</param>
-    /// <param name="localNode">Returns the node of this process, which knows the users, or null.</param>
     /// <param name="authenticator">Shared with etcd's API.</param>
     /// <param name="draining">Cancelled when clients are told to leave, if that is before <paramref name="stopping"/>.</param>
     public RestApi(
-        ILutraClient node, Func<LutraNode?> localNode, Authenticator authenticator, RestFaceOptions options, ILogger logger,
-        CancellationToken stopping, CancellationToken? draining = null)
+        LutraNode node, Authenticator authenticator, RestFaceOptions options, ILogger logger, CancellationToken stopping,
+        CancellationToken? draining = null)
     {
         options.Validate();
         Node = node;
-        LocalNode = localNode;
         Authenticator = authenticator;
         Options = options;
         Logger = logger;
         Stopping = stopping;
-        Accounts = new ConnectionAccounts(localNode);
-        SlowRequests = new SlowRequestLog(logger, options.Time, localNode);
+        Accounts = new ConnectionAccounts(node);
+        SlowRequests = new SlowRequestLog(logger, options.Time, node.Options);
         stopping.Register(() => SlowRequests.Stop());
         Peers = new PeerStreamHandler(options.PeerDoor, logger, stopping);
-        Health = new HealthChecks(node, localNode, options, draining ?? stopping);
-        Report = options.Report ?? (node is LutraNode reporting ? reporting.ReportAsync : null);
+        Health = new HealthChecks(node, options, draining ?? stopping);
     }
 
-    /// <summary>The store without any permission checks.</summary>
-    public ILutraClient Node { get; }
-
-    public Func<LutraNode?> LocalNode { get; }
+    /// <summary>The node without any permission checks.</summary>
+    public LutraNode Node { get; }
 
     public Authenticator Authenticator { get; }
 
@@ -74,9 +68,6 @@ internal sealed class RestApi
     public PeerStreamHandler Peers { get; init; }
 
     public HealthChecks Health { get; }
-
-    /// <summary>Returns the node's metrics; null if there is no node in this process.</summary>
-    public Func<TimeSpan, CancellationToken, ValueTask<NodeReport>>? Report { get; }
 
     /// <summary>The gRPC calls of the same server, which <c>/metrics</c> includes; null if it serves none.</summary>
     public GrpcCounters? GrpcCounters { get; init; }
@@ -100,8 +91,8 @@ internal sealed class RestApi
         try
         {
             http.Response.Headers.CacheControl = NoCache;
-            answer = match.Route is { IsLongRunning: true, Access: RequiredAccess.Keys } && LocalNode() is { Standing: null } starting
-                ? CallAfterStartAsync(http, match, starting)
+            answer = match.Route is { IsLongRunning: true, Access: RequiredAccess.Keys } && Node.Standing is null
+                ? CallAfterStartAsync(http, match)
                 : CallAsync(http, match);
         }
         catch (Exception failure)
@@ -116,9 +107,9 @@ internal sealed class RestApi
     }
 
     // A browser reconnects as soon as the port is open, and gives up its watch for good if it is refused.
-    private async Task CallAfterStartAsync(HttpContext http, RouteMatch match, LutraNode starting)
+    private async Task CallAfterStartAsync(HttpContext http, RouteMatch match)
     {
-        await LeaderWait.WaitForStartAsync(starting, requiresLeader: false, http.RequestAborted);
+        await LeaderWait.WaitForStartAsync(Node, requiresLeader: false, http.RequestAborted);
         await CallAsync(http, match);
     }
 
@@ -126,7 +117,7 @@ internal sealed class RestApi
     {
         var (target, path, route, values) = match;
         var client = Accounts.Of(http);
-        if (LocalNode() is { IsDegraded: true })
+        if (Node.IsDegraded)
             http.Response.Headers[LutraHeaders.Degraded] = "1";
         if (route is null)
         {
@@ -135,21 +126,19 @@ internal sealed class RestApi
             return path is null && target.FirstSegment.Span is "v2" ? EtcdV2.Refuse(http.Response) : throw new RefusedException(problem);
         }
 
-        if (LocalNode() is not { } local)
-            return new RestCall(http, this, route, values, target.Query, Node, client).HandleAsync();
         var isOpenEnded = route is { IsLongRunning: true, Method: "GET" };
-        var record = AccessRecords.Begin(local, route.Name, client, route.Access, isOpenEnded);
-        return record is null && route.Access != RequiredAccess.None && Authenticator.IsOpen(local)
-            ? new RestCall(http, this, route, values, target.Query, local.As(Caller.Nobody), client).HandleAsync()
-            : RecordAsync(http, match, local, client, record);
+        var record = AccessRecords.Begin(Node, route.Name, client, route.Access, isOpenEnded);
+        return record is null && route.Access != RequiredAccess.None && Authenticator.IsOpen(Node)
+            ? new RestCall(http, this, route, values, target.Query, Node.As(Caller.Nobody), client).HandleAsync()
+            : RecordAsync(http, match, client, record);
     }
 
-    private async Task RecordAsync(HttpContext http, RouteMatch match, LutraNode local, ClientAccount client, AccessRecord? record)
+    private async Task RecordAsync(HttpContext http, RouteMatch match, ClientAccount client, AccessRecord? record)
     {
         var (target, _, route, values) = match;
         try
         {
-            var caller = route!.Access == RequiredAccess.None ? Node : await AuthenticateAsync(http, route, local, client, record);
+            var caller = route!.Access == RequiredAccess.None ? Node.As(Caller.Nobody) : await AuthenticateAsync(http, route, client, record);
             await new RestCall(http, this, route, values, target.Query, caller, client, record).HandleAsync();
             record?.End(AccessRecord.Ok);
         }
@@ -160,18 +149,17 @@ internal sealed class RestApi
         }
     }
 
-    private async ValueTask<CallerNode> AuthenticateAsync(
-        HttpContext http, RestRoute route, LutraNode local, ClientAccount client, AccessRecord? record)
+    private async ValueTask<CallerNode> AuthenticateAsync(HttpContext http, RestRoute route, ClientAccount client, AccessRecord? record)
     {
-        if (Authenticator.IsOpen(local))
-            return local.As(Caller.Nobody);
+        if (Authenticator.IsOpen(Node))
+            return Node.As(Caller.Nobody);
         client.LatestRequest = route.Name;
         CallerNode? caller = null;
         try
         {
             var credentials = RequestCredentials.OfHeader(http.Request.Headers.Authorization, http.Features.Get<CallerCertificate>());
             record?.Claim(credentials);
-            caller = await Authenticator.AuthenticateAsync(local, client, credentials, showsData: !route.IsNodeStatus, http.RequestAborted);
+            caller = await Authenticator.AuthenticateAsync(Node, client, credentials, showsData: !route.IsNodeStatus, http.RequestAborted);
             record?.Identify(caller.Caller.Name, caller.Credential.Kind);
             if (route.Access == RequiredAccess.Root)
                 caller.CheckRoot();

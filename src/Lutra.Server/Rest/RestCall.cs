@@ -20,7 +20,7 @@ namespace Lutra.Server.Rest;
 /// <param name="query">The query string, still encoded.</param>
 /// <param name="node">The store, limited to the caller's permissions.</param>
 internal sealed class RestCall(
-    HttpContext http, RestApi api, RestRoute route, PathValues path, ReadOnlyMemory<char> query, ILutraClient node,
+    HttpContext http, RestApi api, RestRoute route, PathValues path, ReadOnlyMemory<char> query, CallerNode node,
     ClientAccount client, AccessRecord? record = null)
 {
     private ClientLoad? load;
@@ -32,7 +32,7 @@ internal sealed class RestCall(
 
     public PathValues Path { get; } = path;
 
-    public ILutraClient Node { get; } = node is CallerNode local ? local.On(client, record) : node;
+    public CallerNode Node { get; } = node.On(client, record);
 
     public AccessRecord? Record { get; } = record;
 
@@ -78,7 +78,7 @@ internal sealed class RestCall(
         if (load is not null)
             return load;
         keys = new RequestedKeys(range);
-        return load = Client.Count(route.Name, (Node as CallerNode)?.Caller.Name, range.From.Span);
+        return load = Client.Count(route.Name, Node.Caller.Name, range.From.Span);
     }
 
     /// <inheritdoc cref="QueryParameters.Parse"/>
@@ -179,15 +179,10 @@ internal sealed class RestCall(
 
         // The request timeout bounds the waits of a range. Cancelling would not withdraw its read, and would cost every get two tasks.
         var abandoned = operation is RangeOperation ? CancellationToken.None : Aborted;
-
-        // A store in another process returns its keys as a whole.
-        var reader = Node is CallerNode local ? await local.RunAsync(operation, read, write, abandoned) : null;
-        var result = reader?.Result ?? (operation is RangeOperation range
-            ? await Node.RangeAsync(range, read, Aborted)
-            : await Node.TransactAsync((TransactionOperation)operation, write, Aborted));
+        var reader = await Node.RunAsync(operation, read, write, abandoned);
         Body?.Release();
-        SetRevision(result.Revision);
-        return new ResultSender(result, reader, format, Client, Aborted);
+        SetRevision(reader.Result.Revision);
+        return new ResultSender(reader, format, Client, Aborted);
     }
 
     /// <summary>Responds with a problem that is too frequent for an exception.</summary>

@@ -11,9 +11,9 @@ namespace Lutra.Server.WebConsole;
 /// <summary>
 /// Closes the console on addresses that other machines can reach, unless they use TLS and the cluster requires users to sign in.
 /// </summary>
-internal sealed class ConsoleAccess(ServerAddresses addresses, Func<LutraNode?> node)
+internal sealed class ConsoleAccess(ServerAddresses addresses, LutraNode node)
 {
-    private OptionNames Names => node()?.Options.Names ?? OptionNames.Embedded;
+    private OptionNames Names => node.Options.Names;
 
     /// <summary>Why the console is closed for this request, and how to open it; null if it is open.</summary>
     public string? Fault(RestCall call)
@@ -26,7 +26,7 @@ internal sealed class ConsoleAccess(ServerAddresses addresses, Func<LutraNode?> 
                 + $"({Names[OptionTable.CertFile]} and {Names[OptionTable.KeyFile]}) and authentication.";
         }
 
-        return node() is { Auth.IsEnabled: true }
+        return node.Auth.IsEnabled
             ? null
             : "Other machines can reach this address, so the console needs authentication: add a user named root and run 'lutra auth enable'.";
     }

@@ -32,15 +32,15 @@ internal static class ConsoleCaller
         }
     }
 
-    public static void Write(Utf8JsonWriter json, LutraNode? node, Caller? caller, string? refusal, bool hasLab, int requestBytes)
+    public static void Write(Utf8JsonWriter json, LutraNode node, Caller? caller, string? refusal, bool hasLab, int requestBytes)
     {
-        var auth = node?.Auth;
-        var roles = auth is { IsEnabled: true } && caller is { Name: not null } known ? auth.RolesOf(known) : [];
-        var isRoot = auth is not { IsEnabled: true } || roles.Contains(AuthState.Root);
+        var auth = node.Auth;
+        var roles = auth.IsEnabled && caller is { Name: not null } known ? auth.RolesOf(known) : [];
+        var isRoot = !auth.IsEnabled || roles.Contains(AuthState.Root);
         json.WriteStartObject();
-        json.WriteBoolean("must_sign_in", auth is { IsEnabled: true } && caller is null);
+        json.WriteBoolean("must_sign_in", auth.IsEnabled && caller is null);
         json.WriteString("refusal", refusal);
-        json.WriteString("node", node?.Options.Label);
+        json.WriteString("node", node.Options.Label);
         json.WriteString("user", caller?.Name);
         json.WriteBoolean("is_root", isRoot);
         json.WriteBoolean("has_lab", hasLab);

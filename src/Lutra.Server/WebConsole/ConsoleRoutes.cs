@@ -24,11 +24,11 @@ internal sealed class ConsoleRoutes
     private static readonly string[] RangeParameters = ["prefix", "prefix_base64", "from", "from_base64", "to", "to_base64", "limit"];
 
     private readonly ConsoleAccess access;
-    private readonly Func<LutraNode?> node;
+    private readonly LutraNode node;
     private readonly bool hasLab;
 
     public ConsoleRoutes(
-        Func<LutraNode?> node, ConsoleAccess access, ClusterReports reports, LabFiles? lab, Func<string, string?>? findYamlFault)
+        LutraNode node, ConsoleAccess access, ClusterReports reports, LabFiles? lab, Func<string, string?>? findYamlFault)
     {
         this.node = node;
         this.access = access;
@@ -91,11 +91,10 @@ internal sealed class ConsoleRoutes
     {
         call.RequireNoQuery();
         access.Check(call);
-        var local = node();
-        var (caller, refusal) = local is null ? default : await ConsoleCaller.OfAsync(call, local);
+        var (caller, refusal) = await ConsoleCaller.OfAsync(call, node);
         call.Http.Response.ContentType = MediaTypes.Json;
         await using var json = new Utf8JsonWriter(call.Http.Response.BodyWriter, LutraJson.WriterOptions);
-        ConsoleCaller.Write(json, local, caller, refusal, hasLab, call.Api.Options.RequestSizeBytesMax);
+        ConsoleCaller.Write(json, node, caller, refusal, hasLab, call.Api.Options.RequestSizeBytesMax);
     }
 
     private Func<RestCall, Task> IfOpen(Func<RestCall, Task> handle) => call =>

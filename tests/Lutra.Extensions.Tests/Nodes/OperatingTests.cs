@@ -29,9 +29,6 @@ public sealed class OperatingTests
         // The replica without a server reports too.
         Assert.DoesNotContain("did not report", cluster.GetProperty("findings").ToString(), StringComparison.Ordinal);
         Assert.DoesNotContain(replicas.Log.Lines, line => line.Contains("Now listening", StringComparison.Ordinal));
-
-        // Without the secret, the peer port reports nothing.
-        await Assert.ThrowsAsync<HttpRequestException>(() => http.GetAsync($"http://{replicas.Addresses[1]}/doctor/node"));
     }
 
     [Fact]

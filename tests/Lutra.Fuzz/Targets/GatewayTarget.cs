@@ -13,8 +13,8 @@ using Lutra.Server.Transport.Port;
 namespace Lutra.Fuzz.Targets;
 
 /// <summary>
-/// A request to etcd's JSON gateway, in the form of <see cref="RestTarget"/>. An API without a node answers it, so everything up to the
-/// call itself runs. Then the body is read as the messages of a stream, which such an API does not look at. A stream's message must read as
+/// A request to etcd's JSON gateway, in the form of <see cref="RestTarget"/>. A stopped node answers it, so everything up to the
+/// call itself runs. Then the body is read as the messages of a stream, which such a node does not look at. A stream's message must read as
 /// the same after it was written as JSON.
 /// </summary>
 internal sealed class GatewayTarget : FuzzTarget
@@ -30,7 +30,7 @@ internal sealed class GatewayTarget : FuzzTarget
 
     public GatewayTarget()
     {
-        api = new EtcdApi(() => null, new Authenticator(new AuthOptions()), new EtcdFaceOptions(), false, CancellationToken.None);
+        api = new EtcdApi(StoppedNode.Open(), new Authenticator(new AuthOptions()), new EtcdFaceOptions(), false, CancellationToken.None);
         gateway = new EtcdGateway(api, failures);
     }
 

@@ -42,7 +42,8 @@ internal sealed class RestTarget : FuzzTarget
     private readonly RestApi api;
     private readonly UnforeseenFailures failures = new();
 
-    public RestTarget() => api = new RestApi(CannedStore.Open(), () => null, new Authenticator(new AuthOptions()), new RestFaceOptions(), failures, CancellationToken.None);
+    public RestTarget() =>
+        api = new RestApi(StoppedNode.Open(), new Authenticator(new AuthOptions()), new RestFaceOptions(), failures, CancellationToken.None);
 
     public override string Name => "rest";
 

@@ -25,7 +25,7 @@ public sealed class AuthNode : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        served = await ServedNode.ListenAsync();
+        served = new ServedNode();
         await served.StartAsync(folder, bcryptCost: 4);
         await served.Node.WaitUntilReadyAsync();
         client = new GrpcClient(served.Address);

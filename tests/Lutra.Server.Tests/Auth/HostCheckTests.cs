@@ -1,5 +1,4 @@
 using System.Net;
-using Lutra.Node.Model.Options;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Tests.Support;
 using Microsoft.AspNetCore.Http;
@@ -72,14 +71,14 @@ public sealed class HostCheckTests
     [InlineData("*", false)]
     [InlineData("", false)]
     public void A_browser_may_use_addresses_localhost_and_the_listed_names(string host, bool isAllowed) =>
-        Assert.Equal(isAllowed, new HostCheck(["Lutra.Example"], () => null, OptionNames.Serve).Refusal(FromBrowser(host)) is null);
+        Assert.Equal(isAllowed, new HostCheck(["Lutra.Example"], new LutraNodeOptions()).Refusal(FromBrowser(host)) is null);
 
     [Fact]
     public async Task A_browser_may_use_the_names_that_the_node_advertises()
     {
         await using var node = LutraNode.Create(
             new() { InMemory = true, Address = "DB1.example:2379", PeerAddress = "peer1.example:2380" });
-        var check = new HostCheck([], () => node, OptionNames.Serve);
+        var check = new HostCheck([], node.Options);
         Assert.Null(check.Refusal(FromBrowser("db1.example:8080")));
         Assert.Null(check.Refusal(FromBrowser("peer1.example")));
         Assert.NotNull(check.Refusal(FromBrowser("db2.example:2379")));
@@ -89,9 +88,9 @@ public sealed class HostCheckTests
     public void Any_name_is_allowed_with_an_asterisk_or_over_TLS()
     {
         var request = FromBrowser(Foreign);
-        Assert.Null(new HostCheck(["*"], () => null, OptionNames.Serve).Refusal(request));
+        Assert.Null(new HostCheck(["*"], new LutraNodeOptions()).Refusal(request));
         request.IsHttps = true;
-        Assert.Null(new HostCheck([], () => null, OptionNames.Serve).Refusal(request));
+        Assert.Null(new HostCheck([], new LutraNodeOptions()).Refusal(request));
     }
 
     [Theory]

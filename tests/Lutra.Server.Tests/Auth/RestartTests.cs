@@ -22,8 +22,8 @@ public sealed class RestartTests : IDisposable
     [Fact]
     public async Task K06_a_restarted_node_does_not_admit_by_outdated_users()
     {
-        await using var first = await ServedNode.ListenAsync();
-        await using var second = await ServedNode.ListenAsync();
+        await using var first = new ServedNode();
+        await using var second = new ServedNode();
         string[] peers = [$"1={first.Address}", $"2={second.Address}"];
         await first.StartAsync(folder, "1", peers);
         await second.StartAsync(folder, "2", peers);
@@ -68,8 +68,8 @@ public sealed class RestartTests : IDisposable
     public async Task The_login_of_a_workload_waits_until_a_restarted_node_knows_its_issuer()
     {
         await using var issuer = await FakeIssuer.StartAsync(TimeProvider.System);
-        await using var first = await ServedNode.ListenAsync();
-        await using var second = await ServedNode.ListenAsync();
+        await using var first = new ServedNode();
+        await using var second = new ServedNode();
         string[] peers = [$"1={first.Address}", $"2={second.Address}"];
         await first.StartAsync(folder, "1", peers);
         await second.StartAsync(folder, "2", peers);
@@ -101,7 +101,7 @@ public sealed class RestartTests : IDisposable
     [Fact]
     public async Task A_restarted_node_does_not_serve_older_data_than_before()
     {
-        await using var node = await ServedNode.ListenAsync();
+        await using var node = new ServedNode();
         await node.StartAsync(folder);
         await node.Node.WaitUntilReadyAsync();
         await node.Node.PutAsync("m", "secret");
@@ -118,8 +118,8 @@ public sealed class RestartTests : IDisposable
     [Fact]
     public async Task Without_a_majority_a_restarted_node_knows_its_keys_and_users()
     {
-        await using var first = await ServedNode.ListenAsync();
-        await using var second = await ServedNode.ListenAsync();
+        await using var first = new ServedNode();
+        await using var second = new ServedNode();
         string[] peers = [$"1={first.Address}", $"2={second.Address}"];
         await first.StartAsync(folder, "1", peers);
         await second.StartAsync(folder, "2", peers);

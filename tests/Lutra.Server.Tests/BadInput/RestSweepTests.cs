@@ -167,7 +167,7 @@ public sealed class RestSweepTests : IDisposable
 
     private async Task<ServedNode> StartedAsync()
     {
-        var node = await ServedNode.ListenAsync();
+        var node = new ServedNode();
         await node.StartAsync(directory.FullName);
         await node.Node.WaitUntilReadyAsync().WaitAsync(TimeSpan.FromSeconds(60));
         await node.Node.PutAsync("7", "seven");

@@ -19,7 +19,7 @@ public sealed class CoordinationTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        node = await ServedNode.ListenAsync();
+        node = new ServedNode();
         await node.StartAsync(folder);
         await node.Node.WaitUntilReadyAsync(Stop);
         client = new LutraClient(new LutraClientOptions { Endpoints = [new Uri($"http://{node.Address}")], Timeout = TimeSpan.FromSeconds(120) });

@@ -19,7 +19,7 @@ public sealed class TlsTransportTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        node = await ServedNode.ListenAsync(tls: new ServerTlsOptions
+        node = new ServedNode(tls: new ServerTlsOptions
         {
             Files = Issue("server", ours, "127.0.0.1"),
             ClientCertificateRequired = true,

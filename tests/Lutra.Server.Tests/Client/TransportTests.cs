@@ -14,7 +14,7 @@ public sealed class TransportTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        node = await ServedNode.ListenAsync();
+        node = new ServedNode();
         await node.StartAsync(folder);
         await node.Node.WaitUntilReadyAsync(Stop);
     }

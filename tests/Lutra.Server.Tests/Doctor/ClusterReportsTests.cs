@@ -1,6 +1,5 @@
 using Lutra.Server.Port;
 using Lutra.Server.Rest;
-using Lutra.Server.Tests.Support;
 
 namespace Lutra.Server.Tests.Doctor;
 
@@ -9,10 +8,11 @@ public sealed class ClusterReportsTests
     [Fact]
     public async Task Their_measurements_end_with_the_server_also_if_that_could_not_start()
     {
+        await using var node = await LutraNode.StartInMemoryAsync();
         var time = new CountedTimers();
         var options = new LutraServerOptions { Address = "127.0.0.1:0", Rest = new RestFaceOptions { Time = time } };
-        var server = await LutraServer.StartAsync(new MemoryStore(), options);
-        await Assert.ThrowsAsync<ListenException>(() => LutraServer.StartAsync(new MemoryStore(), options with { Address = server.Address.ToString() }));
+        var server = await LutraServer.StartAsync(node, options);
+        await Assert.ThrowsAsync<ListenException>(() => LutraServer.StartAsync(node, options with { Address = server.Address.ToString() }));
         Assert.Equal(2, time.Active);
         await server.DisposeAsync();
         Assert.Equal(0, time.Active);

@@ -103,7 +103,7 @@ public sealed class HeaviestClientTests(EtcdNode node) : IClassFixture<EtcdNode>
     [Fact]
     public void The_slowest_request_of_ten_seconds_is_logged()
     {
-        var (slow, client) = (new SlowRequestLog(this, time, () => null), new ClientAccounts(new(), time).Open("app:7"));
+        var (slow, client) = (new SlowRequestLog(this, time, new()), new ClientAccounts(new(), time).Open("app:7"));
         var keys = new RequestedKeys(KeyRange.Prefix("jobs/17"u8.ToArray()));
         foreach (var seconds in (double[])[0.5, 2, 5, 3, 4])
         {
@@ -127,7 +127,7 @@ public sealed class HeaviestClientTests(EtcdNode node) : IClassFixture<EtcdNode>
     {
         var values = OptionValues.Empty.With(OptionTable.SlowRequestThreshold, TimeSpan.FromMilliseconds(20));
         await using var impatient = LutraNode.Create(new LutraNodeOptions { Values = values, InMemory = true });
-        var (slow, client) = (new SlowRequestLog(this, time, () => impatient), impatient.Clients.Open("app:7"));
+        var (slow, client) = (new SlowRequestLog(this, time, impatient.Options), impatient.Clients.Open("app:7"));
         var began = slow.Begin();
         time.Advance(TimeSpan.FromMilliseconds(30));
         slow.End(began, client, client.Count("Range", null, []), new(new KeyRange("a"u8.ToArray(), "f"u8.ToArray())), 0, 0);

@@ -146,7 +146,7 @@ public sealed class ClusterServiceTests(EtcdNode node) : IClassFixture<EtcdNode>
     {
         var described = new[] { Pb.RpcReflection.Descriptor, Pb.V3LockReflection.Descriptor, Pb.V3ElectionReflection.Descriptor, Pb.HealthReflection.Descriptor, Pb.ReflectionReflection.Descriptor }
             .SelectMany(file => file.Services).SelectMany(service => service.Methods).Select(method => $"/{method.Service.FullName}/{method.Name}").ToHashSet();
-        foreach (var path in new Server.Etcd.EtcdApi(() => null, new Server.Calls.Auth.Authenticator(new()), new(), false, default).Methods.Keys.Where(path => !path.Contains("v1alpha", StringComparison.Ordinal)))
+        foreach (var path in node.Methods.Where(path => !path.Contains("v1alpha", StringComparison.Ordinal)))
             Assert.Contains(path, described);
     }
 

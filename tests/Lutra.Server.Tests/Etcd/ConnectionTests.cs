@@ -16,7 +16,7 @@ public sealed class ConnectionTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        served = await ServedNode.ListenAsync();
+        served = new ServedNode();
         await served.StartAsync(folder);
         await served.Node.WaitUntilReadyAsync();
     }

@@ -1,5 +1,6 @@
 using System.Text;
 using Google.Protobuf;
+using Lutra.Server.Calls.Auth;
 using Lutra.Server.Etcd;
 using Lutra.Server.Tests.Support;
 using Pb = Lutra.Protocol.Etcd;
@@ -20,11 +21,14 @@ public sealed class EtcdNode : IAsyncLifetime
 
     internal GrpcClient Client => client!;
 
+    /// <summary>The paths of all methods that are served.</summary>
+    internal IEnumerable<string> Methods => new EtcdApi(Node, new Authenticator(new()), new(), hasTls: false, default).Methods.Keys;
+
     internal LutraNode Node => Served.Node;
 
     public async ValueTask InitializeAsync()
     {
-        served = await ServedNode.ListenAsync(etcd: new EtcdFaceOptions { WatchProgressInterval = ProgressInterval });
+        served = new ServedNode(etcd: new EtcdFaceOptions { WatchProgressInterval = ProgressInterval });
         await served.StartAsync(folder);
         await served.Node.WaitUntilReadyAsync();
         client = new GrpcClient(served.Address);

@@ -114,7 +114,7 @@ public sealed class GrpcTests(EtcdNode node) : IClassFixture<EtcdNode>
     public async Task Random_bytes_do_no_harm()
     {
         var random = new Random(Seeded.Seed(5));
-        string[] paths = [.. new Server.Etcd.EtcdApi(() => null, new Server.Calls.Auth.Authenticator(new()), new(), false, default).Methods.Keys.Where(path => !path.Contains("Lock/Lock") && !path.Contains("Campaign") && !path.Contains("Observe"))];
+        string[] paths = [.. node.Methods.Where(path => !path.Contains("Lock/Lock") && !path.Contains("Campaign") && !path.Contains("Observe"))];
         foreach (var path in paths)
         {
             for (var round = 0; round < 20; round++)

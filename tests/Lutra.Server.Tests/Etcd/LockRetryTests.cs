@@ -133,7 +133,7 @@ public sealed class LockRetryTests(EtcdNode node) : IClassFixture<EtcdNode>, IAs
 
     private LockQueue Call(long leaseOfCall, CancellationToken cancellation = default, CancellationToken stopping = default)
     {
-        var api = new EtcdApi(() => node.Node, authenticator, new EtcdFaceOptions(), hasTls: false, stopping);
+        var api = new EtcdApi(node.Node, authenticator, new EtcdFaceOptions(), hasTls: false, stopping);
         var call = new EtcdCall(
             api, node.Node, node.Node.Clients.Embedded, static _ => null, certificate: null, reply: null!, cancellation);
         return new LockQueue(call, name, leaseOfCall);

@@ -17,7 +17,7 @@ public sealed class LostMajorityTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        (remaining, lost) = (await ServedNode.ListenAsync(), await ServedNode.ListenAsync());
+        (remaining, lost) = (new ServedNode(), new ServedNode());
         string[] peers = [$"1={remaining.Address}", $"2={lost.Address}"];
         await remaining.StartAsync(folder, "1", peers);
         await lost.StartAsync(folder, "2", peers);

@@ -14,7 +14,7 @@ public sealed class WatchFloodTests(EtcdNode node) : IClassFixture<EtcdNode>
     public async Task A_client_that_does_not_read_cannot_queue_unbounded_watch_requests()
     {
         using var door = new Authenticator(new AuthOptions());
-        var api = new EtcdApi(() => node.Node, door, new EtcdFaceOptions(), hasTls: false, CancellationToken.None);
+        var api = new EtcdApi(node.Node, door, new EtcdFaceOptions(), hasTls: false, CancellationToken.None);
         var answers = new CountingWriter();
         using var stream = new WatchStream(new EtcdCall(api, node.Node, node.Node.Clients.Embedded, static _ => null, null, answers, TestContext.Current.CancellationToken));
         await Assert.ThrowsAsync<EndOfStreamException>(() => stream.RunAsync(new Flood(50_000)));

@@ -194,7 +194,7 @@ public sealed class WatchTests(EtcdNode node) : IClassFixture<EtcdNode>
     public async Task A_long_progress_interval_does_not_delay_events()
     {
         var folder = Directory.CreateTempSubdirectory("lutra-slow-progress-");
-        await using (var served = await Support.ServedNode.ListenAsync(etcd: new Server.Etcd.EtcdFaceOptions { WatchProgressInterval = TimeSpan.FromDays(365) }))
+        await using (var served = new Support.ServedNode(etcd: new Server.Etcd.EtcdFaceOptions { WatchProgressInterval = TimeSpan.FromDays(365) }))
         {
             await served.StartAsync(folder.FullName);
             await served.Node.WaitUntilReadyAsync();

@@ -106,7 +106,7 @@ public sealed partial class MetricsTests : IDisposable
     [Fact]
     public async Task Peers_have_their_own_labels()
     {
-        var nodes = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => ServedNode.ListenAsync()));
+        var nodes = Enumerable.Range(0, 3).Select(_ => new ServedNode()).ToArray();
         try
         {
             var list = nodes.Select((node, at) => $"{at + 1}={node.Address}").ToArray();
@@ -185,7 +185,7 @@ public sealed partial class MetricsTests : IDisposable
 
     private async Task<ServedNode> StartedAsync()
     {
-        var node = await ServedNode.ListenAsync();
+        var node = new ServedNode();
         await node.StartAsync(directory.FullName);
         await node.Node.WaitUntilReadyAsync().WaitAsync(Patience);
         return node;

@@ -19,7 +19,7 @@ public sealed class LargeRequestTests : IDisposable
     [Fact]
     public async Task Large_requests_beyond_the_nodes_memory_are_refused_before_they_are_read()
     {
-        await using var served = await ServedNode.ListenAsync();
+        await using var served = new ServedNode();
         await served.StartAsync(folder, requestTimeoutMillis: 3000, requestBytesMax: 5 * Large);
         await served.Node.WaitUntilReadyAsync();
         var port = served.Server.Address.Port;
@@ -43,7 +43,7 @@ public sealed class LargeRequestTests : IDisposable
     [InlineData(true)]
     public async Task A_stalled_upload_is_refused_only_if_another_needs_its_memory(bool anotherWaits)
     {
-        await using var served = await ServedNode.ListenAsync();
+        await using var served = new ServedNode();
         await served.StartAsync(folder, requestBytesMax: 5 * Large);
         await served.Node.WaitUntilReadyAsync();
         var port = served.Server.Address.Port;
@@ -68,7 +68,7 @@ public sealed class LargeRequestTests : IDisposable
     [Fact]
     public async Task Large_requests_and_answers_of_one_connection_take_turns()
     {
-        await using var served = await ServedNode.ListenAsync();
+        await using var served = new ServedNode();
         await served.StartAsync(folder, requestTimeoutMillis: 60_000, requestBytesMax: 5 * Large);
         await served.Node.WaitUntilReadyAsync();
         using var etcd = new GrpcClient(served.Address);

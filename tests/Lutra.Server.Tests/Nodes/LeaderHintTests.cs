@@ -24,8 +24,8 @@ public sealed class LeaderHintTests : IAsyncLifetime
     {
         for (var number = 0; number < 3; number++)
         {
-            nodes.Add(await ServedNode.ListenAsync());
-            proxies.Add(new LinkProxy(number, nodes[number].Server.Address.Port, weather, port => proxies.FindIndex(proxy => proxy.Port == port)));
+            nodes.Add(new ServedNode());
+            proxies.Add(new LinkProxy(number, nodes[number].Port, weather, port => proxies.FindIndex(proxy => proxy.Port == port)));
         }
 
         var peers = proxies.Select((proxy, number) => $"{number + 1}=localhost:{proxy.Port}").ToArray();

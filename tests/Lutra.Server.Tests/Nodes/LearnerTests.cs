@@ -18,8 +18,8 @@ public sealed class LearnerTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        leader = await ServedNode.ListenAsync();
-        learner = await ServedNode.ListenAsync();
+        leader = new ServedNode();
+        learner = new ServedNode();
         await leader.StartAsync(directory.FullName);
         await leader.Node.WaitUntilReadyAsync(Stop);
         await leader.Node.ChangeMembersAsync(new AddMember(learner.Address, "2", Promotion: MemberPromotion.Manual), Stop);
@@ -32,6 +32,14 @@ public sealed class LearnerTests : IAsyncLifetime
         await learner.DisposeAsync();
         await leader.DisposeAsync();
         directory.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task A_learner_is_not_ready()
+    {
+        var answer = await RawHttp.SendAsync(learner.Port, "GET", "/readyz/non_learner");
+        Assert.Equal(503, answer.Status);
+        Assert.StartsWith("[-]non_learner failed: this node is a learner without a vote", answer.Text, StringComparison.Ordinal);
     }
 
     [Fact]

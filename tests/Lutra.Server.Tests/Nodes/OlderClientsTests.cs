@@ -15,7 +15,7 @@ public sealed class OlderClientsTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        node = await ServedNode.ListenAsync();
+        node = new ServedNode();
         await node.StartAsync(folder);
         await node.Node.WaitUntilReadyAsync(Stop);
         http.BaseAddress = new Uri($"http://{node.Address}");

@@ -95,7 +95,7 @@ public sealed class RealNodeTests : IDisposable
     [Fact]
     public async Task Three_nodes_form_a_cluster_and_accept_writes_anywhere()
     {
-        var nodes = new[] { await ServedNode.ListenAsync(), await ServedNode.ListenAsync(), await ServedNode.ListenAsync() };
+        var nodes = new[] { new ServedNode(), new ServedNode(), new ServedNode() };
         try
         {
             var peers = nodes.Select((node, i) => $"{i + 1}={node.Address}").ToArray();
@@ -148,7 +148,7 @@ public sealed class RealNodeTests : IDisposable
 
     private async Task<ServedNode> StartedAsync()
     {
-        var node = await ServedNode.ListenAsync();
+        var node = new ServedNode();
         await node.StartAsync(directory.FullName);
         using var patience = new CancellationTokenSource(Patience);
         await node.Node.WaitUntilReadyAsync(patience.Token);

@@ -229,7 +229,7 @@ public sealed class BodyTests : IDisposable
 
     private async Task<ServedNode> StartedAsync()
     {
-        var node = await ServedNode.ListenAsync();
+        var node = new ServedNode();
         await node.StartAsync(directory.FullName);
         await node.Node.WaitUntilReadyAsync().WaitAsync(TimeSpan.FromSeconds(60));
         return node;

@@ -16,8 +16,9 @@ public sealed partial class DocumentTests
     [Fact]
     public async Task Mapped_routes_and_documented_routes_are_the_same()
     {
+        await using var node = await LutraNode.StartInMemoryAsync();
         await using var application = WebApplication.CreateSlimBuilder().Build();
-        application.MapLutra(new MemoryStore(), "/store");
+        application.MapLutra(node, "/store");
         var mapped =
             from endpoint in ((IEndpointRouteBuilder)application).DataSources.SelectMany(source => source.Endpoints).OfType<RouteEndpoint>()
             let path = endpoint.RoutePattern.RawText!["/store".Length..].Replace("{**", "{", StringComparison.Ordinal)

@@ -27,7 +27,7 @@ public sealed class BlockedPoolTests : IAsyncDisposable
     {
         var tls = usesTls ? CreateTls() : null;
         for (var number = 0; number < 3; number++)
-            served.Add(await ServedNode.ListenAsync(tls: tls));
+            served.Add(new ServedNode(tls: tls));
         await Task.WhenAll(served.Select((each, at) => each.StartAsync(folder, $"{at + 1}", [.. served.Select(peer => peer.Address)], peerTls: tls?.Peers)));
         var nodes = served.ConvertAll(each => each.Node);
         await Task.WhenAll(nodes.Select(node => node.WaitUntilReadyAsync())).WaitAsync(Patience);

@@ -14,20 +14,19 @@ public sealed class DrainTests
     public async Task A_draining_server_is_not_ready_refuses_connections_and_keeps_its_peers(bool detachesPeers)
     {
         var metrics = $"127.0.0.1:{LoopbackPorts.Next()}";
-        await using var server = await RunningServer.StartAsync(options => options with
+        var held = new HeldRequests();
+        await using var server = await RunningServer.StartAsync(options => held.AddTo(options with
         {
             MetricsAddresses = [metrics],
             StopTimeout = TimeSpan.FromHours(1),
             DetachesPeers = detachesPeers,
             Rest = new() { PeerDoor = static (stream, _, _) => Task.Run(() => EchoAsync(stream)) },
-        });
+        }));
         using var upgrade = new HttpRequestMessage(HttpMethod.Get, "/raft/stream") { Headers = { { "Connection", "Upgrade" }, { "Upgrade", LutraHeaders.PeerProtocol } } };
         using var upgraded = await server.Http.SendAsync(upgrade, HttpCompletionOption.ResponseHeadersRead);
         await using var peer = await upgraded.Content.ReadAsStreamAsync();
-        var gate = new TaskCompletionSource();
-        server.Store.Gate = gate.Task;
-        var running = server.Http.GetAsync("/key/a");
-        await server.Store.Waiting(1);
+        var running = server.Http.GetAsync(HeldRequests.Path);
+        await held.ArrivedAsync(1);
 
         var stopped = server.Server.StopAsync();
         try
@@ -39,10 +38,10 @@ public sealed class DrainTests
         }
         finally
         {
-            gate.SetResult();
+            held.Release();
         }
 
-        Assert.Equal(HttpStatusCode.NotFound, (await running).StatusCode);
+        Assert.Equal(HttpStatusCode.OK, (await running).StatusCode);
         await stopped.WaitAsync(TimeSpan.FromSeconds(120));
     }
 

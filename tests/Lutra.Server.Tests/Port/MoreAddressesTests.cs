@@ -1,5 +1,4 @@
 using System.Net;
-using Lutra.Server.Tests.Support;
 
 namespace Lutra.Server.Tests.Port;
 
@@ -8,8 +7,9 @@ public sealed class MoreAddressesTests
     [Fact]
     public async Task Every_address_serves_clients_and_metrics_addresses_only_metrics_and_health()
     {
+        await using var node = await LutraNode.StartInMemoryAsync();
         int[] ports = [LoopbackPorts.Next(), LoopbackPorts.Next()];
-        await using var server = await LutraServer.StartAsync(new MemoryStore(), new LutraServerOptions
+        await using var server = await LutraServer.StartAsync(node, new LutraServerOptions
         {
             Address = "127.0.0.1:0",
             MoreAddresses = [$"127.0.0.1:{ports[0]}"],
@@ -32,7 +32,10 @@ public sealed class MoreAddressesTests
     }
 
     [Fact]
-    public async Task Every_non_loopback_address_needs_tls() =>
+    public async Task Every_non_loopback_address_needs_tls()
+    {
+        await using var node = await LutraNode.StartInMemoryAsync();
         await Assert.ThrowsAsync<Server.Port.ListenException>(() => LutraServer.StartAsync(
-            new MemoryStore(), new LutraServerOptions { Address = "127.0.0.1:0", MoreAddresses = ["0.0.0.0:0"] }));
+            node, new LutraServerOptions { Address = "127.0.0.1:0", MoreAddresses = ["0.0.0.0:0"] }));
+    }
 }

@@ -24,18 +24,20 @@ public sealed class RoutingTests
     [InlineData("/key/../v3/kv/put", "../v3/kv/put")]
     public async Task A_key_that_resembles_another_path_is_written_only_at_a_client_address(string target, string key)
     {
-        var (store, metricsPort) = (new MemoryStore(), LoopbackPorts.Next());
+        await using var node = await LutraNode.StartInMemoryAsync();
+        var metricsPort = LoopbackPorts.Next();
         await using var server = await LutraServer.StartAsync(
-            store, new LutraServerOptions { Address = "127.0.0.1:0", MetricsAddresses = [$"127.0.0.1:{metricsPort}"] });
+            node, new LutraServerOptions { Address = "127.0.0.1:0", MetricsAddresses = [$"127.0.0.1:{metricsPort}"] });
         Assert.Equal(404, await PutAsync(metricsPort, target));
-        Assert.Null(await store.GetAsync(key));
+        Assert.Null(await node.GetAsync(key));
         Assert.Equal(200, await PutAsync(server.Address.Port, target));
-        Assert.NotNull(await store.GetAsync(key));
+        Assert.NotNull(await node.GetAsync(key));
     }
 
     [Fact]
     public async Task A_host_application_that_admits_only_health_checks_admits_no_write()
     {
+        await using var node = await LutraNode.StartInMemoryAsync();
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
@@ -47,7 +49,7 @@ public sealed class RoutingTests
             http.Response.StatusCode = 403;
             return Task.CompletedTask;
         });
-        application.MapLutra(new MemoryStore(), "/store");
+        application.MapLutra(node, "/store");
         await application.StartAsync();
         var port = new Uri(application.Urls.Single()).Port;
         Assert.Equal(200, (await RawHttp.SendAsync(port, "GET", "/store/livez")).Status);

@@ -47,10 +47,10 @@ public sealed class SharedPortTests
     {
         await using var server = await RunningServer.StartAsync();
         var path = string.Concat(Enumerable.Repeat("%EE", LutraLimits.KeySizeBytesMax));
+        await server.Store.PutAsync(new PutOperation(Enumerable.Repeat((byte)0xee, LutraLimits.KeySizeBytesMax).ToArray(), default));
         using var get = Request(HttpMethod.Get, $"/key/{path}", HttpVersion.Version20);
         using var answer = await server.Http.SendAsync(get);
-        Assert.Equal(HttpStatusCode.NotFound, answer.StatusCode);
-        Assert.Equal(LutraLimits.KeySizeBytesMax, server.Store.LastRange!.Range.From.Length);
+        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
     }
 
     [Fact]
@@ -164,21 +164,20 @@ public sealed class SharedPortTests
     [Fact]
     public async Task Stopping_drains_requests_but_not_idle_connections()
     {
-        await using var server = await RunningServer.StartAsync(options => options with { StopTimeout = TimeSpan.FromHours(1) });
-        var gate = new TaskCompletionSource();
-        server.Store.Gate = gate.Task;
+        var held = new HeldRequests();
+        await using var server = await RunningServer.StartAsync(options => held.AddTo(options) with { StopTimeout = TimeSpan.FromHours(1) });
         using var silent = await server.DialAsync();
-        using var one = Request(HttpMethod.Get, "/key/a", HttpVersion.Version11);
-        using var two = Request(HttpMethod.Get, "/key/a", HttpVersion.Version20);
+        using var one = Request(HttpMethod.Get, HeldRequests.Path, HttpVersion.Version11);
+        using var two = Request(HttpMethod.Get, HeldRequests.Path, HttpVersion.Version20);
         var first = server.Http.SendAsync(one);
         var second = server.Http.SendAsync(two);
-        await server.Store.Waiting(2);
+        await held.ArrivedAsync(2);
 
         var stopped = server.Server.StopAsync();
         Assert.False(stopped.IsCompleted);
-        gate.SetResult();
-        Assert.Equal(HttpStatusCode.NotFound, (await first).StatusCode);
-        Assert.Equal(HttpStatusCode.NotFound, (await second).StatusCode);
+        held.Release();
+        Assert.Equal(HttpStatusCode.OK, (await first).StatusCode);
+        Assert.Equal(HttpStatusCode.OK, (await second).StatusCode);
         await stopped.WaitAsync(TimeSpan.FromSeconds(120));
         await Assert.ThrowsAnyAsync<SocketException>(server.DialAsync);
     }
@@ -186,11 +185,12 @@ public sealed class SharedPortTests
     [Fact]
     public async Task A_port_in_use_is_explained()
     {
+        await using var node = await LutraNode.StartInMemoryAsync();
         await using var server = await RunningServer.StartAsync();
         foreach (var host in new[] { "127.0.0.1", "localhost" })
         {
             var options = new LutraServerOptions { Address = $"{host}:{server.Port}" };
-            var refused = await Assert.ThrowsAsync<ListenException>(() => LutraServer.StartAsync(new MemoryStore(), options));
+            var refused = await Assert.ThrowsAsync<ListenException>(() => LutraServer.StartAsync(node, options));
             Assert.Equal($"{host}:{server.Port} is in use by another process. Stop it, or choose another address with LutraServerOptions.Address.", refused.Message);
         }
     }
@@ -198,8 +198,9 @@ public sealed class SharedPortTests
     [Fact]
     public async Task An_address_of_another_machine_is_explained()
     {
+        await using var node = await LutraNode.StartInMemoryAsync();
         var options = new LutraServerOptions { Address = "203.0.113.7:2379", InsecureListen = true };
-        var refused = await Assert.ThrowsAsync<ListenException>(() => LutraServer.StartAsync(new MemoryStore(), options));
+        var refused = await Assert.ThrowsAsync<ListenException>(() => LutraServer.StartAsync(node, options));
         Assert.Contains("not an address of this machine", refused.Message, StringComparison.Ordinal);
     }
 
@@ -209,8 +210,9 @@ public sealed class SharedPortTests
     [InlineData("192.0.2.1:0")]
     public async Task Listening_beyond_loopback_needs_a_flag(string address)
     {
+        await using var node = await LutraNode.StartInMemoryAsync();
         var refused = await Assert.ThrowsAsync<ListenException>(
-            () => LutraServer.StartAsync(new MemoryStore(), new LutraServerOptions { Address = address }));
+            () => LutraServer.StartAsync(node, new LutraServerOptions { Address = address }));
         Assert.Contains("LutraServerOptions.InsecureListen", refused.Message, StringComparison.Ordinal);
     }
 

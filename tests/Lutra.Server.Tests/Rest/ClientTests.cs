@@ -40,10 +40,15 @@ public sealed class ClientTests
         Assert.Equal((1, 1), (deleted.Deleted, deleted.Previous.Length));
         Assert.Equal(new Revision(6), (await client.CompactAsync(new Revision(3))).Revision);
 
-        server.Store.Status = server.Store.Status with { Alarms = [new Alarm(5, AlarmKind.NoSpace), new Alarm(ulong.MaxValue, AlarmKind.Corrupt)] };
-        var status = await client.StatusAsync();
-        Assert.Equal(server.Store.Status with { Waiting = [], Alarms = [] }, status with { Waiting = [], Alarms = [] });
-        Assert.Equal(server.Store.Status.Alarms.AsEnumerable(), status.Alarms);
+        Alarm[] alarms = [new(5, AlarmKind.NoSpace), new(ulong.MaxValue, AlarmKind.Corrupt)];
+        foreach (var alarm in alarms)
+            await server.Store.ChangeAlarmAsync(alarm, raises: true);
+        var (status, own) = (await client.StatusAsync(), await server.Store.StatusAsync());
+        Assert.Equal(
+            (own.Label, own.Cluster, own.ClusterName, own.Role, own.Term, own.LeaderLabel, own.Revision, own.CompactRevision, own.Health),
+            (status.Label, status.Cluster, status.ClusterName, status.Role, status.Term, status.LeaderLabel, status.Revision,
+                status.CompactRevision, status.Health));
+        Assert.Equal(alarms, status.Alarms);
         var members = await client.MembersAsync();
         Assert.Equal((await server.Store.MembersAsync()).Members.ToArray(), members.Members.ToArray());
     }
@@ -51,14 +56,14 @@ public sealed class ClientTests
     [Fact]
     public async Task Refusals_are_transferred_unchanged()
     {
-        await using var server = await RunningServer.StartAsync();
+        await using var server = await FailingServer.StartAsync();
 
         // One server without the client's retries.
         await using var transport = new RestTransport();
-        var client = transport.Open(Endpoint(server));
+        var client = transport.Open(server.Endpoint);
         foreach (var error in Enum.GetValues<LutraError>())
         {
-            server.Store.Failure = new LutraException(error, "Because of the otters.") { Leader = new LeaderHint("7", "10.0.0.7:2379") };
+            server.Failure = new LutraException(error, "Because of the otters.") { Leader = new LeaderHint("7", "10.0.0.7:2379") };
             var refused = await Assert.ThrowsAsync<LutraException>(() => client.PutAsync("a", "b").AsTask());
             Assert.Equal((error, "Because of the otters.", new LeaderHint("7", "10.0.0.7:2379")), (refused.Error, refused.Message, refused.Leader));
         }
@@ -94,27 +99,36 @@ public sealed class ClientTests
     }
 
     [Fact]
-    public async Task Every_option_reaches_the_store()
+    public async Task Every_option_has_the_same_effect_as_on_a_node_in_the_process()
     {
         await using var server = await RunningServer.StartAsync();
         await using var client = Client(server);
+        await using var twin = await LutraNode.StartInMemoryAsync();
+        foreach (var lease in (long[])[1, 2, 3])
+            await Task.WhenAll(server.Store.GrantLeaseAsync(3600, lease).AsTask(), twin.GrantLeaseAsync(3600, lease).AsTask());
+
+        // A property test is synchronous.
         var property = Prop.ForAll(Operations.Any(depth: 2).ToArbitrary(), operation =>
-        {
-            // A property test is synchronous.
-            SendAsync(client, operation).GetAwaiter().GetResult();
-            return Operations.Describe(operation) == Operations.Describe(server.Store.LastOperation!);
-        });
-        property.Check(Seeded.Cases(100));
+            Assert.Equal(RunAsync(twin, operation).GetAwaiter().GetResult(), RunAsync(client, operation).GetAwaiter().GetResult()));
+        property.Check(Seeded.Cases(300));
+        var all = new RangeOperation(KeyRange.All);
+        Assert.Equal(await RunAsync(twin, all), await RunAsync(server.Store, all));
     }
 
-    private static async Task SendAsync(LutraClient client, Operation operation)
+    private static async Task<string> RunAsync(ILutraClient store, Operation operation)
     {
-        switch (operation)
+        try
         {
-            case PutOperation put: await client.PutAsync(put); break;
-            case RangeOperation range: await client.RangeAsync(range); break;
-            case TransactionOperation transaction: await client.TransactAsync(transaction); break;
-            default: throw new NotSupportedException();
+            return Operations.Describe(operation switch
+            {
+                PutOperation put => await store.PutAsync(put),
+                RangeOperation range => await store.RangeAsync(range),
+                _ => await store.TransactAsync((TransactionOperation)operation),
+            });
+        }
+        catch (LutraException refusal)
+        {
+            return refusal.Error.ToString();
         }
     }
 

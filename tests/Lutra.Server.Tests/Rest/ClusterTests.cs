@@ -25,24 +25,25 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task Status_of_a_waiting_node_names_the_missing_peers()
+    public async Task A_waiting_node_names_the_missing_peers_and_is_not_healthy()
     {
-        await using var server = await RunningServer.StartAsync();
-        server.Store.Status = server.Store.Status with
+        var folder = Directory.CreateTempSubdirectory("lutra-waiting-");
+        var (own, absent) = ($"127.0.0.1:{LoopbackPorts.Next()}", $"127.0.0.1:{LoopbackPorts.Next()}");
+        var options = new LutraNodeOptions { Label = "otter", Directory = folder.FullName, Address = own, Peers = [own, absent] };
+        await using (var server = await RunningServer.StartAsync(await LutraNode.StartAsync(options)))
         {
-            Label = "otter",
-            Role = NodeRole.Waiting,
-            LeaderLabel = null,
-            Cluster = null,
-            Waiting = ["localhost:2381 has not answered"],
-        };
-        var status = (await server.SendAsync("GET", "/status")).Json;
-        Assert.Equal("otter", status.GetProperty("node_id").GetString());
-        Assert.Equal("Waiting", status.GetProperty("state").GetString());
-        Assert.Equal(JsonValueKind.Null, status.GetProperty("leader_id").ValueKind);
-        Assert.Equal(JsonValueKind.Null, status.GetProperty("leader").ValueKind);
-        Assert.Equal("localhost:2381 has not answered", status.GetProperty("waiting")[0].GetString());
-        Assert.Equal("not_decided", (await server.SendAsync("GET", "/version")).Json.GetProperty("etcdcluster").GetString());
+            await Poll.UntilAsync(async () => (await server.SendAsync("GET", "/status")).Text.Contains(absent, StringComparison.Ordinal));
+            var status = (await server.SendAsync("GET", "/status")).Json;
+            Assert.Equal("otter", status.GetProperty("node_id").GetString());
+            Assert.Equal("Waiting", status.GetProperty("state").GetString());
+            Assert.Equal(JsonValueKind.Null, status.GetProperty("leader_id").ValueKind);
+            Assert.Equal(JsonValueKind.Null, status.GetProperty("leader").ValueKind);
+            Assert.Contains(absent, status.GetProperty("waiting").ToString(), StringComparison.Ordinal);
+            Assert.Equal("not_decided", (await server.SendAsync("GET", "/version")).Json.GetProperty("etcdcluster").GetString());
+            Assert.Equal((503, """{"health":"false","reason":"RAFT NO LEADER"}"""), await HealthAsync(server, ""));
+        }
+
+        folder.Delete(recursive: true);
     }
 
     [Fact]
@@ -70,30 +71,23 @@ public sealed class ClusterTests
         await using var server = await RunningServer.StartAsync();
         Assert.Equal((200, """{"health":"true","reason":""}"""), await HealthAsync(server, ""));
 
-        var well = server.Store.Status;
-        server.Store.Status = well with { LeaderLabel = null };
-        Assert.Equal((503, """{"health":"false","reason":"RAFT NO LEADER"}"""), await HealthAsync(server, ""));
-        Assert.Equal(200, (await HealthAsync(server, "?serializable=true")).Status);
-
-        server.Store.Status = well with { OutOfSpace = true };
+        await server.Store.ChangeAlarmAsync(new Alarm(5, AlarmKind.NoSpace), raises: true);
         Assert.Equal((503, """{"health":"false","reason":"ALARM NOSPACE"}"""), await HealthAsync(server, ""));
         Assert.Equal(200, (await HealthAsync(server, "?exclude=NOSPACE")).Status);
 
-        server.Store.Status = well;
-        server.Store.Failure = new LutraException(LutraError.Unavailable, "no majority");
-        Assert.Equal(503, (await HealthAsync(server, "")).Status);
+        await server.Store.StopAsync();
+        Assert.Equal(503, (await HealthAsync(server, "?exclude=NOSPACE")).Status);
     }
 
     [Fact]
     public async Task A_hanging_health_check_fails_in_time()
     {
-        await using var server = await RunningServer.StartAsync(
-            options => options with { Rest = options.Rest with { HealthTimeout = TimeSpan.FromMilliseconds(50) } });
-        server.Store.Gate = new TaskCompletionSource().Task;
-        Assert.Equal(503, (await HealthAsync(server, "")).Status);
+        var hanging = new ReadinessCheck("door", _ => new(new TaskCompletionSource<string?>().Task));
+        await using var server = await RunningServer.StartAsync(options =>
+            options with { Rest = options.Rest with { HealthTimeout = TimeSpan.FromMilliseconds(50), ReadinessChecks = [hanging] } });
         var ready = await server.SendAsync("GET", "/readyz");
         Assert.Equal(503, ready.Status);
-        Assert.Contains("[-]linearizable_read failed: timed out after 0.05 seconds", ready.Text, StringComparison.Ordinal);
+        Assert.Contains("[-]door failed: timed out after 0.05 seconds", ready.Text, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -112,15 +106,14 @@ public sealed class ClusterTests
     }
 
     [Theory]
-    [InlineData("/readyz", 503, "[+]data_corruption ok\n[+]serializable_read ok\n[+]linearizable_read ok\n[-]non_learner failed: this node is a learner without a vote\n[+]log_sync ok\n[-]door failed: it is shut\nreadyz check failed\n")]
-    [InlineData("/readyz?exclude=door&exclude=non_learner", 200, "ok\n")]
+    [InlineData("/readyz", 503, "[+]data_corruption ok\n[+]serializable_read ok\n[+]linearizable_read ok\n[+]non_learner ok\n[+]log_sync ok\n[-]door failed: it is shut\nreadyz check failed\n")]
+    [InlineData("/readyz?exclude=door", 200, "ok\n")]
     [InlineData("/readyz/door", 503, "[-]door failed: it is shut\nreadyz check failed\n")]
     [InlineData("/readyz/serializable_read", 200, "ok\n")]
     [InlineData("/livez", 200, "ok\n")]
     public async Task Probes_name_the_failing_check(string target, int status, string text)
     {
         await using var server = await WithDoorCheck(() => "it is shut");
-        server.Store.Status = server.Store.Status with { Role = NodeRole.Learner };
         var answer = await server.SendAsync("GET", target);
         Assert.Equal((status, text), (answer.Status, answer.Text));
     }

@@ -20,32 +20,25 @@ public sealed class ErrorTests
     [InlineData(LutraError.NoSpace, 507, "no_space")]
     public async Task Every_refusal_has_a_status_a_code_and_the_stores_message(LutraError error, int status, string code)
     {
-        await using var server = await RunningServer.StartAsync();
-        server.Store.Failure = new LutraException(error, "Because of the otters.") { Leader = new LeaderHint("7", "10.0.0.7:2379") };
-        foreach (var (method, target, body) in new[]
-                 {
-                     ("GET", "/key/a", ""), ("PUT", "/key/a", """{"value":"x"}"""), ("DELETE", "/key/a", ""), ("GET", "/keys", ""),
-                     ("POST", "/txn", "{}"), ("POST", "/compact", """{"revision":1}"""),
-                 })
-        {
-            var answer = await server.SendAsync(method, target, "Lutra-Test: artificial\r\n", body);
-            Assert.Equal(status, answer.Status);
-            Assert.Equal(code, answer.Json.GetProperty("code").GetString());
-            Assert.Equal($"urn:lutra:problem:{code}", answer.Json.GetProperty("type").GetString());
-            Assert.Equal("Because of the otters.", answer.Json.GetProperty("detail").GetString());
-            Assert.Equal(7, answer.Json.GetProperty("leader_id").GetInt32());
-            Assert.Equal("http://10.0.0.7:2379", answer.Json.GetProperty("leader").GetProperty("client_url").GetString());
-            Assert.Equal(status == 503, answer.Headers.ContainsKey("Retry-After"));
-        }
+        await using var server = await FailingServer.StartAsync();
+        server.Failure = new LutraException(error, "Because of the otters.") { Leader = new LeaderHint("7", "10.0.0.7:2379") };
+        var answer = await server.SendAsync("PUT", "/key/a", "Lutra-Test: artificial\r\n");
+        Assert.Equal(status, answer.Status);
+        Assert.Equal(code, answer.Json.GetProperty("code").GetString());
+        Assert.Equal($"urn:lutra:problem:{code}", answer.Json.GetProperty("type").GetString());
+        Assert.Equal("Because of the otters.", answer.Json.GetProperty("detail").GetString());
+        Assert.Equal(7, answer.Json.GetProperty("leader_id").GetInt32());
+        Assert.Equal("http://10.0.0.7:2379", answer.Json.GetProperty("leader").GetProperty("client_url").GetString());
+        Assert.Equal(status == 503, answer.Headers.ContainsKey("Retry-After"));
     }
 
     [Fact]
     public async Task Every_store_error_is_mapped_to_a_status()
     {
-        await using var server = await RunningServer.StartAsync();
+        await using var server = await FailingServer.StartAsync();
         foreach (var error in Enum.GetValues<LutraError>())
         {
-            server.Store.Failure = new LutraException(error, "No.");
+            server.Failure = new LutraException(error, "No.");
             Assert.NotEqual(500, (await server.SendAsync("GET", "/key/a", "Lutra-Test: artificial\r\n")).Status);
         }
     }
@@ -53,8 +46,8 @@ public sealed class ErrorTests
     [Fact]
     public async Task A_leader_with_a_text_label_is_a_json_string()
     {
-        await using var server = await RunningServer.StartAsync();
-        server.Store.Failure = new LutraException(LutraError.Unavailable, "No.") { Leader = new LeaderHint("otter", null) };
+        await using var server = await FailingServer.StartAsync();
+        server.Failure = new LutraException(LutraError.Unavailable, "No.") { Leader = new LeaderHint("otter", null) };
         Assert.Equal("otter", (await server.SendAsync("GET", "/key/a")).Json.GetProperty("leader_id").GetString());
         var text = await server.SendAsync("GET", "/key/a", "Accept: text/plain\r\n");
         Assert.Equal("text/plain; charset=utf-8", text.Headers["Content-Type"]);
@@ -64,9 +57,8 @@ public sealed class ErrorTests
     [Fact]
     public async Task An_internal_error_reveals_no_details()
     {
-        await using var server = await RunningServer.StartAsync(
-            options => options with { Logging = Microsoft.Extensions.Logging.Abstractions.NullLoggerFactory.Instance });
-        server.Store.Gate = Task.FromException(new FormatException("secret"));
+        await using var server = await FailingServer.StartAsync();
+        server.Failure = new FormatException("secret");
         var answer = await server.SendAsync("GET", "/key/a");
         Assert.Equal(500, answer.Status);
         Assert.Equal("internal_error", answer.Json.GetProperty("code").GetString());

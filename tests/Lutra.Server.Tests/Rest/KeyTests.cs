@@ -1,4 +1,3 @@
-using System.Text;
 using Lutra.Server.Tests.Support;
 
 namespace Lutra.Server.Tests.Rest;
@@ -81,7 +80,7 @@ public sealed class KeyTests
     {
         await using var server = await RunningServer.StartAsync();
         Assert.Equal(200, (await server.SendAsync("PUT", target, "", """{"value":"v"}""")).Status);
-        Assert.Equal(key, Encoding.UTF8.GetString(server.Store.LastPut!.Key.Span));
+        Assert.NotNull(await server.Store.GetAsync(key));
         Assert.Equal(200, (await server.SendAsync("GET", target)).Status);
     }
 
@@ -97,7 +96,7 @@ public sealed class KeyTests
         var key = Convert.FromHexString(hex);
         var target = $"/key?key_base64={System.Buffers.Text.Base64Url.EncodeToString(key)}";
         Assert.Equal(200, (await server.SendAsync("PUT", target, "Content-Type: application/octet-stream\r\n", key)).Status);
-        Assert.Equal(key, server.Store.LastPut!.Key.ToArray());
+        Assert.Single((await server.Store.RangeAsync(new RangeOperation(KeyRange.Single(key)))).KeyValues);
         Assert.Equal(key, (await server.SendAsync("GET", target, "Accept: application/octet-stream\r\n")).Body);
         Assert.Equal(1, (await server.SendAsync("DELETE", target)).Json.GetProperty("deleted").GetInt64());
     }
@@ -150,7 +149,7 @@ public sealed class KeyTests
         var answer = await server.SendAsync("PUT", "/key/k", "", body);
         Assert.Equal(400, answer.Status);
         Assert.Equal("invalid_argument", answer.Json.GetProperty("code").GetString());
-        Assert.Null(server.Store.LastPut);
+        Assert.Null(await server.Store.GetAsync("k"));
     }
 
     [Fact]
@@ -233,9 +232,7 @@ public sealed class KeyTests
         Assert.Equal("old", answer.Json.GetProperty("value").GetString());
         Assert.Equal("\"2\"", answer.Headers["ETag"]);
         Assert.Equal("3", answer.Headers["Lutra-Revision"]);
-        Assert.Equal(Consistency.Local, server.Store.LastConsistency);
-        await server.SendAsync("GET", "/key/a");
-        Assert.Equal(Consistency.Linearizable, server.Store.LastConsistency);
+        Assert.Equal("old", (await server.SendAsync("GET", "/key/a?revision=2")).Json.GetProperty("value").GetString());
     }
 
     [Fact]
@@ -263,7 +260,8 @@ public sealed class KeyTests
     {
         await using var server = await RunningServer.StartAsync();
         await server.SendAsync("PUT", "/key/a", "Idempotency-Key: once\r\n", """{"value":"x"}""");
-        Assert.Equal("once", server.Store.LastWriteOptions.IdempotencyKey);
+        await server.SendAsync("PUT", "/key/a", "Idempotency-Key: once\r\n", """{"value":"x"}""");
+        Assert.Equal(1, (await server.Store.GetAsync("a"))!.Version);
         var longest = new string('k', WriteOptions.IdempotencyKeyBytesMax);
         Assert.Equal(200, (await server.SendAsync("DELETE", "/key/a", $"Idempotency-Key: {longest}\r\n")).Status);
         Assert.Equal(413, (await server.SendAsync("DELETE", "/key/a", $"Idempotency-Key: {longest}k\r\n")).Status);

@@ -81,10 +81,9 @@ public sealed class KeysTests
     public async Task A_page_has_a_default_limit()
     {
         await using var server = await RunningServer.StartAsync(options => options with { Rest = options.Rest with { PageKeysDefault = 3 } });
-        await server.SendAsync("GET", "/keys");
-        Assert.Equal(3, server.Store.LastRange!.Limit);
-        await server.SendAsync("GET", "/keys?limit=0");
-        Assert.Equal(0, server.Store.LastRange!.Limit);
+        await Task.WhenAll("abcd".Select(key => server.Store.PutAsync($"{key}", "").AsTask()));
+        Assert.Equal(3, (await server.SendAsync("GET", "/keys")).Json.GetProperty("keys").GetArrayLength());
+        Assert.Equal(4, (await server.SendAsync("GET", "/keys?limit=0")).Json.GetProperty("keys").GetArrayLength());
     }
 
     [Fact]

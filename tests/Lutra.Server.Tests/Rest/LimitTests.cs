@@ -22,7 +22,7 @@ public sealed class LimitTests
         var answer = await server.SendAsync("PUT", $"/key/{path}", "", """{"value":"x"}""");
         Assert.Equal(status, answer.Status);
         if (status == 200)
-            Assert.Equal(key, server.Store.LastPut!.Key.ToArray());
+            Assert.Single((await server.Store.RangeAsync(new RangeOperation(KeyRange.Single(key)))).KeyValues);
         else
             AssertSays(answer, LutraLimits.KeySizeBytesMax, key.Length);
 
@@ -48,7 +48,7 @@ public sealed class LimitTests
         if (status == 413)
             AssertSays(raw, Value, Value + above);
         else
-            Assert.Equal(value.Length, server.Store.LastPut!.Value.Length);
+            Assert.Equal(value.Length, (await server.Store.GetAsync("raw"))!.Value.Length);
 
         var text = await server.SendAsync("PUT", "/key/text", "", $$"""{"value":"{{Encoding.ASCII.GetString(value)}}"}""");
         Assert.Equal(status, text.Status);

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Lutra.Server.Rest;
-using Lutra.Server.Tests.Support;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Routing;
@@ -13,10 +12,11 @@ public sealed class MountTests
     [Fact]
     public async Task The_api_works_under_a_prefix_beside_other_endpoints()
     {
+        await using var node = await LutraNode.StartInMemoryAsync();
         await using var application = await StartAsync(app =>
         {
             app.MapGet("/hello", () => "hello");
-            app.MapLutra(new MemoryStore(), "/store");
+            app.MapLutra(node, "/store");
         });
         using var http = Client(application);
         Assert.Equal("hello", await http.GetStringAsync("/hello"));
@@ -31,11 +31,12 @@ public sealed class MountTests
     [Fact]
     public async Task Route_groups_and_path_bases_are_skipped()
     {
+        await using var node = await LutraNode.StartInMemoryAsync();
         await using var application = await StartAsync(app =>
         {
             app.UsePathBase("/base");
             app.UseRouting();
-            app.MapGroup("/group").MapLutra(new MemoryStore(), "/store");
+            app.MapGroup("/group").MapLutra(node, "/store");
         });
         using var http = Client(application);
         Assert.Equal("b", await RoundTripAsync(http, "/base/group/store/key/x"));
@@ -45,8 +46,9 @@ public sealed class MountTests
     [Fact]
     public async Task A_lower_limit_of_the_host_is_reported()
     {
+        await using var node = await LutraNode.StartInMemoryAsync();
         await using var application = await StartAsync(
-            app => app.MapLutra(new MemoryStore()), kestrel => kestrel.Limits.MaxRequestBodySize = 100);
+            app => app.MapLutra(node), kestrel => kestrel.Limits.MaxRequestBodySize = 100);
         using var http = Client(application);
         using var content = new ByteArrayContent(new byte[101]);
         content.Headers.ContentType = new("application/octet-stream");
@@ -64,8 +66,9 @@ public sealed class MountTests
     [InlineData("/{id}")]
     public async Task An_invalid_prefix_is_refused(string prefix)
     {
+        await using var node = await LutraNode.StartInMemoryAsync();
         await using var application = WebApplication.CreateSlimBuilder().Build();
-        Assert.Throws<ArgumentException>(() => application.MapLutra(new MemoryStore(), prefix));
+        Assert.Throws<ArgumentException>(() => application.MapLutra(node, prefix));
     }
 
     private static async Task<string?> RoundTripAsync(HttpClient http, string path)

@@ -19,7 +19,7 @@ public sealed class TransactionTests
         Assert.Equal(
             """{"revision":2,"succeeded":true,"results":[{"put":{"revision":2,"success":true}},{"get":{"revision":1,"count":1,"more":false,"keys":[{"key":"lock","value":"mine","revision":2,"create_revision":2,"version":1,"lease":0,"exists":true}]}},{"txn":{"revision":2,"succeeded":true,"results":[{"put":{"revision":2,"success":true}}]}}]}""",
             first.Text);
-        Assert.Equal("once", server.Store.LastWriteOptions.IdempotencyKey);
+        Assert.Equal(first.Text, (await server.SendAsync("POST", "/txn", "Idempotency-Key: once\r\n", Body)).Text);
 
         var second = await server.SendAsync("POST", "/txn", "Content-Type: application/x-www-form-urlencoded\r\n", Body);
         Assert.False(second.Json.GetProperty("succeeded").GetBoolean());
@@ -85,7 +85,7 @@ public sealed class TransactionTests
         var answer = await server.SendAsync("POST", "/txn", "", body);
         Assert.Equal(400, answer.Status);
         Assert.Equal("invalid_argument", answer.Json.GetProperty("code").GetString());
-        Assert.Null(server.Store.LastWriteOptions.IdempotencyKey);
+        Assert.Equal(new Revision(1), server.Store.Revision);
     }
 
     [Fact]

@@ -3,7 +3,7 @@ using FsCheck.Fluent;
 
 namespace Lutra.Server.Tests.Support;
 
-/// <summary>Random operations, and their text for comparison.</summary>
+/// <summary>Random operations, and the text of their results for comparison.</summary>
 internal static class Operations
 {
     private static readonly Gen<byte[]> Bytes = Gen.OneOf(
@@ -65,20 +65,17 @@ internal static class Operations
         return Gen.OneOf(Puts, Reads, transactions);
     }
 
-    public static string Describe(Operation operation) => operation switch
+    public static string Describe(OperationResult result) => $"{result.Revision} " + result switch
     {
-        PutOperation put => $"put {Hex(put.Key)}={Hex(put.Value)} {put.Lease} {put.ReturnPrevious} {put.IgnoreValue} {put.IgnoreLease}",
-        DeleteOperation delete => $"delete {Describe(delete.Range)} {delete.ReturnPrevious}",
-        RangeOperation range =>
-            $"get {Describe(range.Range)} {range.Limit} {range.Revision} {range.Sort} {range.Descending} {range.KeysOnly} {range.CountOnly} "
-            + $"{range.MinModRevision} {range.MaxModRevision} {range.MinCreateRevision} {range.MaxCreateRevision}",
-        TransactionOperation transaction =>
-            $"if [{string.Join(';', transaction.Compares.Select(one => $"{Describe(one.Range)} {one.Target} {one.Result} {one.Number} {Hex(one.Value)}"))}] "
-            + $"then [{string.Join(';', transaction.Then.Select(Describe))}] else [{string.Join(';', transaction.Else.Select(Describe))}]",
-        _ => throw new NotSupportedException(operation.ToString()),
+        PutResult put => $"put {Describe(put.Previous)}",
+        DeleteResult delete => $"delete {delete.Deleted} [{string.Join(';', delete.Previous.Select(Describe))}]",
+        RangeResult range => $"get {range.Count} {range.More} [{string.Join(';', range.KeyValues.Select(Describe))}]",
+        TransactionResult transaction => $"{transaction.Succeeded} [{string.Join(';', transaction.Results.Select(Describe))}]",
+        _ => throw new NotSupportedException(result.ToString()),
     };
 
-    private static string Describe(KeyRange range) => $"{Hex(range.From)}..{(range.End is { } end ? Hex(end) : "only")}";
+    private static string Describe(KeyValue? found) =>
+        found is null ? "none" : $"{Hex(found.Key)}={Hex(found.Value)} {found.CreateRevision} {found.ModRevision} {found.Version} {found.Lease}";
 
     private static string Hex(ReadOnlyMemory<byte> bytes) => Convert.ToHexString(bytes.Span);
 }

@@ -6,12 +6,12 @@ using Microsoft.Extensions.Logging;
 
 namespace Lutra.Server.Tests.Support;
 
-/// <summary>A real server on a free port with an in-memory store, and ways to call it.</summary>
+/// <summary>A real server on a free port with a node in memory, and ways to call it.</summary>
 internal sealed class RunningServer : IAsyncDisposable
 {
     private static ILoggerFactory WarningsOnly => LoggerFactory.Create(logging => logging.AddLutraConsole(LogFormat.Plain, LogLevel.Warning));
 
-    private RunningServer(LutraServer server, MemoryStore store)
+    private RunningServer(LutraServer server, LutraNode store)
     {
         Server = server;
         Store = store;
@@ -20,17 +20,28 @@ internal sealed class RunningServer : IAsyncDisposable
 
     public LutraServer Server { get; }
 
-    public MemoryStore Store { get; }
+    public LutraNode Store { get; }
 
     public HttpClient Http { get; }
 
     public int Port => Server.Address.Port;
 
-    public static async Task<RunningServer> StartAsync(Func<LutraServerOptions, LutraServerOptions>? change = null)
+    public static async Task<RunningServer> StartAsync(Func<LutraServerOptions, LutraServerOptions>? change = null) =>
+        await StartAsync(await LutraNode.StartInMemoryAsync(), change);
+
+    /// <summary>Takes ownership of the node.</summary>
+    public static async Task<RunningServer> StartAsync(LutraNode node, Func<LutraServerOptions, LutraServerOptions>? change = null)
     {
-        var store = new MemoryStore();
         var options = new LutraServerOptions { Address = "localhost:0", Logging = WarningsOnly, ClassifyTimeout = TimeSpan.FromSeconds(120) };
-        return new RunningServer(await LutraServer.StartAsync(store, change?.Invoke(options) ?? options), store);
+        try
+        {
+            return new RunningServer(await LutraServer.StartAsync(node, change?.Invoke(options) ?? options), node);
+        }
+        catch
+        {
+            await node.DisposeAsync();
+            throw;
+        }
     }
 
     /// <summary>Sends a request with exactly this target, and reads the response until the connection ends.</summary>
@@ -46,6 +57,7 @@ internal sealed class RunningServer : IAsyncDisposable
     {
         Http.Dispose();
         await Server.DisposeAsync();
+        await Store.DisposeAsync();
     }
 }
 

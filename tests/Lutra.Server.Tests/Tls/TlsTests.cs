@@ -61,8 +61,7 @@ public sealed class TlsTests : IDisposable
         using var peer = Http(server, Issue(peers, "node", "localhost"));
         Assert.Equal(HttpStatusCode.Forbidden, (await peer.GetAsync("/key/a")).StatusCode);
         var asWritten = new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true };
-        foreach (var path in (string[])["key/../raft/stream", "key/../doctor/node"])
-            Assert.Equal(HttpStatusCode.Forbidden, (await peer.GetAsync(new Uri(peer.BaseAddress + path, asWritten))).StatusCode);
+        Assert.Equal(HttpStatusCode.Forbidden, (await peer.GetAsync(new Uri($"{peer.BaseAddress}key/../raft/stream", asWritten))).StatusCode);
         using var client = Http(server, Issue(clients, "client"));
         Assert.Equal(HttpStatusCode.NotFound, (await client.GetAsync("/key/a")).StatusCode);
     }

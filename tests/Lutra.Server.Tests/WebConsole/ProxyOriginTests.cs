@@ -17,8 +17,9 @@ public sealed class ProxyOriginTests
     [InlineData("*", "https://other.test", "cross-site", 403)]
     public async Task Only_a_page_of_an_allowed_proxy_may_write(string allowed, string origin, string? site, int status)
     {
+        await using var node = await LutraNode.StartInMemoryAsync();
         await using var server = await LutraServer.StartAsync(
-            new MemoryStore(), new() { Address = "127.0.0.1:0", AllowedHosts = [allowed] });
+            node, new() { Address = "127.0.0.1:0", AllowedHosts = [allowed] });
         var headers = $"Origin: {origin}\r\n" + (site is null ? "" : $"Sec-Fetch-Site: {site}\r\n");
         var body = """{"then":[{"put":{"key":"k","value":"v"}}]}"""u8.ToArray();
         Assert.Equal(status, (await RawHttp.SendAsync(server.Address.Port, "POST", "/txn", headers, body)).Status);

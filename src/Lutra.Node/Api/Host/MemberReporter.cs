@@ -2,7 +2,6 @@ using Lutra.Node.Admission;
 using Lutra.Node.Api.Handlers;
 using Lutra.Node.Api.Reports;
 using Lutra.Node.Model.Reports;
-using Lutra.Node.Platform.Network;
 using Lutra.Storage.Files;
 using Lutra.Tls;
 
@@ -18,9 +17,6 @@ internal sealed class MemberReporter(LutraNodeOptions options, ClientAccounts cl
 
     /// <summary>Adds what only the node's server knows to a report for a peer. The flag: the report is for root.</summary>
     public Action<MemberReport, bool>? AddServerSections { get; set; }
-
-    /// <summary>Serves the report to members of earlier releases.</summary>
-    public PeerReports OverHttp { get; } = new();
 
     /// <summary>The report without the server's sections. Reads files, so it must not run on the loop.</summary>
     public MemberReport Create(NodeHost host, NodeStatus status, NodeReport metrics, bool isForRoot)

@@ -114,7 +114,7 @@ internal sealed class NodeHost
         foreach (var url in PeerSecurity.ListenersOf(Options))
         {
             var listener = PeerListener.Start(
-                url.Address, AcceptOnceMadeAsync, url.IsTls ? tls : null, Warn, reporter.OverHttp, CalledByUnidentified);
+                url.Address, AcceptOnceMadeAsync, url.IsTls ? tls : null, Warn, CalledByUnidentified);
             teardown.Own(listener);
 
             // Debian and Ubuntu map a machine's own name to 127.0.1.1. Binding more than the user named would be unsafe.

@@ -21,7 +21,7 @@ internal sealed class ReportExchange(NodeHost host, NodeLoop loop, NodeClock clo
     private readonly HashSet<(NodeId Peer, bool IsForRoot)> writing = [];
 
     /// <summary>Waits for the report of a member until the caller cancels. Thread-safe.</summary>
-    /// <returns>The JSON; null if the member is not connected, or runs a release that does not report to peers.</returns>
+    /// <returns>The JSON; null if the member is not connected.</returns>
     public async Task<ReadOnlyMemory<byte>?> AskAsync(string memberId, bool isForRoot, CancellationToken cancellationToken)
     {
         var response = await host.Ask((_, _) => Ask(memberId, isForRoot), cancellationToken).ConfigureAwait(false);
@@ -46,7 +46,7 @@ internal sealed class ReportExchange(NodeHost host, NodeLoop loop, NodeClock clo
         foreach (var lost in requests.Keys.Where(key => loop.Peers.HelloOf(key.Peer) is null).ToArray())
             requests.Remove(lost);
         if (loop.Replica?.Raft.Configuration.Members.FirstOrDefault(member => member.Id.ToString() == memberId)?.Node is not { } peer
-            || loop.Peers.HelloOf(peer) is not { ProtocolMax: >= PeerProtocol.ExchangesReports })
+            || loop.Peers.HelloOf(peer) is null)
             return null;
 
         var request = requests.GetValueOrDefault((peer, isForRoot));

@@ -171,8 +171,7 @@ public sealed record LutraNodeOptions
     public long ApplyBacklogBytesMax { get; init; } = 64L * 1024 * 1024;
 
     /// <summary>
-    /// The node listens on its peer address itself. Set it to false if peers connect through the node's <c>LutraServer</c>, or for a
-    /// cluster of one.
+    /// The node listens on its peer address itself. A node that has or may get peers needs this.
     /// </summary>
     public bool ListenForPeers { get; init; }
 
@@ -180,15 +179,13 @@ public sealed record LutraNodeOptions
     public string? PeerListenAddress { get => Get(OptionTable.PeerListen); init => Set(OptionTable.PeerListen, value); }
 
     /// <summary>
-    /// Certificates for connections between peers; null: no TLS. If a web server passes peer connections on, that server verifies the peers
-    /// that connect. Option: --peer-cert-file.
+    /// Certificates for connections between peers; null: no TLS. Option: --peer-cert-file.
     /// </summary>
     public PeerTlsOptions? PeerTls { get; init; }
 
     /// <summary>
     /// A secret of at least 32 random characters that all nodes share. It gives them mutual TLS without certificate files. To change it,
-    /// restart the nodes one by one with "OLD,NEW", then with "NEW"; in a cluster without TLS, OLD is "cleartext". Peers must connect to the
-    /// node's own listener or to a <c>LutraServer</c>. Option: --peer-secret.
+    /// restart the nodes one by one with "OLD,NEW", then with "NEW"; in a cluster without TLS, OLD is "cleartext". Option: --peer-secret.
     /// </summary>
     public string? PeerSecret { get => Get(OptionTable.PeerSecret); init => Set(OptionTable.PeerSecret, value); }
 

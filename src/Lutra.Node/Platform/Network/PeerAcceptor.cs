@@ -8,8 +8,8 @@ using Lutra.Tls;
 namespace Lutra.Node.Platform.Network;
 
 /// <summary>
-/// Performs the TLS and upgrade handshakes on accepted sockets, each on its own thread, and passes peers on. Answers requests for
-/// <see cref="Reports"/>, any other with 404, and closes connections that exceed the time or size of <see cref="UpgradeHandshake"/>.
+/// Performs the TLS and upgrade handshakes on accepted sockets, each on its own thread, and passes peers on. Answers any other request
+/// with 404, and closes connections that exceed the time or size of <see cref="UpgradeHandshake"/>.
 /// </summary>
 /// <param name="accept">Takes a <see cref="PeerStream"/>, the remote address and what its certificate proved, until the task ends.</param>
 /// <param name="tls">Creates the TLS options of a connection, like <see cref="PeerTls.Answer"/>; null: no TLS.</param>
@@ -30,8 +30,6 @@ internal sealed class PeerAcceptor(
 
     /// <inheritdoc cref="IPeerTls.AllowsCleartext"/>
     public bool AllowsCleartext { get; init; }
-
-    public PeerReports? Reports { get; init; }
 
     /// <summary>Receives the host of each peer that failed the handshake.</summary>
     public Action<string>? PeerFailed { get; init; }
@@ -100,7 +98,7 @@ internal sealed class PeerAcceptor(
         if (UpgradeHandshake.ReadHead(stream) is not ({ } head, []))
             head = null;
         var isPeer = head is not null && UpgradeHandshake.IsRequest(head);
-        stream.Write(isPeer ? UpgradeHandshake.Accepted : (head is null ? null : Reports?.Respond(head)) ?? UpgradeHandshake.NotFound);
+        stream.Write(isPeer ? UpgradeHandshake.Accepted : UpgradeHandshake.NotFound);
         stream.Flush();
         return isPeer;
     }

@@ -33,13 +33,12 @@ internal sealed class PeerListener : IDisposable
     /// <exception cref="IOException">No thread can be started.</exception>
     /// <exception cref="FormatException">The address is invalid.</exception>
     public static PeerListener Start(
-        string address, Func<Stream, string, PeerProof, Task> accept, IPeerTls? tls, Action<string> refused, PeerReports? reports = null,
+        string address, Func<Stream, string, PeerProof, Task> accept, IPeerTls? tls, Action<string> refused,
         Action<string>? peerFailed = null)
     {
         var listener = new PeerListener(new PeerAcceptor(accept, tls is null ? null : tls.Answer, refused)
         {
             AllowsCleartext = tls is { AllowsCleartext: true },
-            Reports = reports,
             PeerFailed = peerFailed,
         });
         try

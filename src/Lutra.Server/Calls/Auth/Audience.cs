@@ -11,7 +11,4 @@ internal enum Audience
 
     /// <summary>Other members at a client address, with a peer certificate if the server uses TLS.</summary>
     Peers,
-
-    /// <summary>Both <see cref="Clients"/> and <see cref="Peers"/>.</summary>
-    ClientsAndPeers,
 }

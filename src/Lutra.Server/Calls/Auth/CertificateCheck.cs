@@ -17,8 +17,6 @@ internal sealed class CertificateCheck(bool clientsMustShow, OptionNames names)
             return isForPeers ? Denied("Only peers may use this path, with a peer certificate", "this address does not use TLS") : null;
         if (isForPeers)
             return standing.Peer.Fault is { } strange ? Denied("Only peers may use this path, with a peer certificate", strange) : null;
-        if (audience == Audience.ClientsAndPeers && standing.Peer.Fault is null)
-            return null;
         return RefusesClient(standing)
             ? Denied($"Clients need a certificate issued by a CA in {names[OptionTable.TrustedCaFile]}", standing.ClientFault!)
             : null;

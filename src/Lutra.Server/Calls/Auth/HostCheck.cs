@@ -15,13 +15,13 @@ internal sealed class HostCheck
 {
     private readonly string[] allowed;
     private readonly bool allowsAny;
-    private readonly Func<LutraNode?> node;
+    private readonly LutraNodeOptions node;
 
-    /// <param name="node">Returns the node of this process, whose advertised names are allowed too, or null.</param>
+    /// <param name="node">Its advertised names are allowed too.</param>
     /// <exception cref="ArgumentException">An entry is not a host name.</exception>
-    public HostCheck(IReadOnlyList<string> allowedHosts, Func<LutraNode?> node, OptionNames names)
+    public HostCheck(IReadOnlyList<string> allowedHosts, LutraNodeOptions node)
     {
-        Option = names[OptionTable.AllowedHosts];
+        Option = node.Names[OptionTable.AllowedHosts];
         if (AllowedHostList.Errors(allowedHosts, Option).FirstOrDefault() is { } error)
             throw new ArgumentException(error);
         allowed = [.. allowedHosts.Select(NameOf)];
@@ -61,8 +61,7 @@ internal sealed class HostCheck
     private static bool IsIndependentOfDns(string host) =>
         host == "localhost" || host.EndsWith(".localhost", StringComparison.Ordinal) || IPAddress.TryParse(host, out _);
 
-    private bool IsAdvertised(string host) =>
-        node()?.Options is { } own && (host == NameOf(own.Address) || host == NameOf(own.EffectivePeerAddress));
+    private bool IsAdvertised(string host) => host == NameOf(node.Address) || host == NameOf(node.EffectivePeerAddress);
 
     // The port is ignored, because tunnels and containers change it.
     private static string NameOf(string address) => HostAndPort.Split(address).Host.TrimEnd('.').ToLowerInvariant();

@@ -8,9 +8,9 @@ namespace Lutra.Server.Calls.Results;
 /// Sends a result of any size in bounded memory, for gRPC, the gateway and REST. Most responses begin with their size or count, so the keys
 /// are measured first, and encoded on the way while there is memory to spare. Otherwise they are read once more, one reserved chunk at a time.
 /// </summary>
-/// <param name="reader">Reads the deferred keys of the result, and is disposed with the sender. Null if there are none.</param>
+/// <param name="reader">Reads the deferred keys of the result, and is disposed with the sender.</param>
 /// <param name="aborted">Cancelled when the client is gone.</param>
-internal sealed class ResultSender(OperationResult result, ResultReader? reader, ResultFormat format, ClientAccount client, CancellationToken aborted)
+internal sealed class ResultSender(ResultReader reader, ResultFormat format, ClientAccount client, CancellationToken aborted)
     : IKeySink, IDisposable
 {
     private Phase phase = Phase.Streaming;
@@ -33,12 +33,7 @@ internal sealed class ResultSender(OperationResult result, ResultReader? reader,
         Streaming,
     }
 
-    public ResultSender(ResultReader reader, ResultFormat format, ClientAccount client, CancellationToken aborted)
-        : this(reader.Result, reader, format, client, aborted)
-    {
-    }
-
-    public ResultPart Root { get; } = new(result);
+    public ResultPart Root { get; } = new(reader.Result);
 
     public bool ReadsValues => phase != Phase.Measuring || format.MeasuresValues;
 
@@ -56,7 +51,7 @@ internal sealed class ResultSender(OperationResult result, ResultReader? reader,
             phase = Phase.Streaming;
         await WriteAsync(Root);
         format.Output.EndResult();
-        reader?.Dispose();
+        reader.Dispose();
         if (memory is not null)
             await FlushAsync();
     }
@@ -65,7 +60,7 @@ internal sealed class ResultSender(OperationResult result, ResultReader? reader,
     {
         Root.DiscardEncoded();
         memory?.Dispose();
-        reader?.Dispose();
+        reader.Dispose();
     }
 
     public bool TryAdd(in FoundKey found)
@@ -102,7 +97,7 @@ internal sealed class ResultSender(OperationResult result, ResultReader? reader,
         foreach (var key in part.InlineKeys)
             TryAdd(FoundKey.Of(key));
         if (part.Cursor is { } cursor)
-            await reader!.ReadAllAsync(cursor, this, aborted);
+            await reader.ReadAllAsync(cursor, this, aborted);
         part.KeysWereRead();
         foreach (var inner in part.Parts)
             await MeasureAsync(inner);
@@ -153,7 +148,7 @@ internal sealed class ResultSender(OperationResult result, ResultReader? reader,
             return;
         for (cursor.Rewind(); !cursor.IsDone;)
         {
-            await reader!.ReadSliceAsync(cursor, this, aborted);
+            await reader.ReadSliceAsync(cursor, this, aborted);
             if (wantedBytes > 0)
                 await NextChunkAsync();
         }
@@ -178,14 +173,14 @@ internal sealed class ResultSender(OperationResult result, ResultReader? reader,
 
     private async ValueTask FlushAsync()
     {
-        reader?.Work?.BeginTransfer(format.Output.Abort);
+        reader.Work?.BeginTransfer(format.Output.Abort);
         if (!await format.Output.FlushAsync(memory, aborted))
         {
             format.Output.Abort();
             throw new OperationCanceledException(aborted);
         }
 
-        reader?.Work?.EndTransfer();
+        reader.Work?.EndTransfer();
     }
 
     private void ReleaseMemory()

@@ -50,7 +50,7 @@ internal static class AuthService
     // With authentication disabled this fails, and clients with a password then continue without one.
     private static async ValueTask<IMessage> AuthenticateAsync(EtcdCall call, Pb.AuthenticateRequest request)
     {
-        var node = call.Api.Node!;
+        var node = call.Api.Node;
         call.Record?.AddLogin(request.Name);
         if (node.Auth is { IsEnabled: true } auth && auth.Users.TryGetValue(request.Name, out var user) && user.NoPassword)
             throw new GrpcException(EtcdErrors.NoPasswordUser) { Refusal = new(LutraError.LoginFailed, "This user has no password.") };

@@ -149,7 +149,7 @@ internal static class ClusterService
         }
     }
 
-    private static MemberUrls UrlsOf(EtcdCall call, ClusterMember member) => PeerUrls.Of(member, call.Api.HasTls, call.Api.Node!.Options);
+    private static MemberUrls UrlsOf(EtcdCall call, ClusterMember member) => PeerUrls.Of(member, call.Api.HasTls, call.Api.Node.Options);
 
     private static bool HasOneOf(EtcdCall call, ClusterMember member, MemberUrls urls) =>
         UrlsOf(call, member).Peer.Any(own => urls.Peer.Any(url => url.NormalAddress == own.NormalAddress));

@@ -122,7 +122,7 @@ internal sealed class EtcdGateway(EtcdApi api, ILogger logger)
     // The gateway ignores client certificates. Like etcd, refuse one that names a user instead of treating its owner as anonymous.
     private void RefuseCertificate(HttpContext http)
     {
-        if (api.Authenticator.CertificatesNameUsers && api.Node is { Auth.IsEnabled: true } && http.Features.Get<CallerCertificate>()?.User is { Length: > 0 })
+        if (api.Authenticator.CertificatesNameUsers && api.Node.Auth.IsEnabled && http.Features.Get<CallerCertificate>()?.User is { Length: > 0 })
         {
             throw new GrpcException(
                 GrpcStatusCode.InvalidArgument, "CommonName of client sending a request against gateway will be ignored and not used as expected");

@@ -41,7 +41,7 @@ internal sealed class GrpcServer(EtcdApi api, ILogger logger)
         var began = counters?.Begin() ?? 0;
         var span = GrpcTrace.Begin(call);
         var isLutraClient = call.Find(LutraHeaders.GrpcClient) is not null;
-        var replyHeaders = !isLutraClient ? headers : api.Node is { IsDegraded: true } ? degradedHeaders : lutraHeaders;
+        var replyHeaders = !isLutraClient ? headers : api.Node.IsDegraded ? degradedHeaders : lutraHeaders;
         var reply = new GrpcMessageWriter(call, replyHeaders, counters);
         CancellationTokenSource? deadline = null;
         GrpcStatusCode? ended = GrpcStatusCode.Ok;

@@ -1,4 +1,3 @@
-using Lutra.Node.Api;
 using Lutra.Protocol.Operators;
 using Lutra.Server.Calls.Auth;
 
@@ -12,8 +11,6 @@ internal static class BackupRoutes
     private static async Task AcknowledgeAsync(RestCall call)
     {
         call.RequireNoQuery();
-        var node = call.Node as CallerNode
-            ?? throw new LutraException(LutraError.InvalidArgument, "This server is not a node. Ask a member of the cluster.");
-        call.Reply(new AcknowledgeReply(await node.AcknowledgeBackupDamageAsync(call.Aborted)), OperatorJson.Default.AcknowledgeReply);
+        call.Reply(new AcknowledgeReply(await call.Node.AcknowledgeBackupDamageAsync(call.Aborted)), OperatorJson.Default.AcknowledgeReply);
     }
 }

@@ -47,7 +47,7 @@ internal static class StatusRoutes
     private static async Task GetVersionAsync(RestCall call)
     {
         call.RequireNoQuery();
-        var status = await call.Node.StatusAsync(call.Aborted);
+        var status = await call.Api.Node.StatusAsync(call.Aborted);
         var cluster = status.Cluster is null ? "not_decided" : EtcdVersions.Cluster;
         call.Reply(new VersionReply(EtcdVersions.Server, cluster, EtcdVersions.Storage, status.Version), LutraJson.Lenient.VersionReply);
     }

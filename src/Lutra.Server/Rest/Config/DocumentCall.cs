@@ -5,7 +5,6 @@ using Lutra.Abstractions.Documents;
 using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Ranges;
 using Lutra.Node.Admission;
-using Lutra.Node.Api;
 using Lutra.Protocol.Http;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Replies;
@@ -59,10 +58,9 @@ internal sealed class DocumentCall(RestCall call, QueryParameters query) : IDisp
     public async Task<StoredSettings> ReadStoredAsync(ReadOptions options = default, Revision at = default)
     {
         var size = new DocumentSize(call.Client.Accounts.Limits.WorkBytesMax / 2);
-        if (call.Node is CallerNode local)
+        var range = new RangeOperation(KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix)), StoredSettings.KeysMax + 1, at);
+        using (var reader = await call.Node.RunAsync(range, options, default, call.Aborted))
         {
-            var range = new RangeOperation(KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix)), StoredSettings.KeysMax + 1, at);
-            using var reader = await local.RunAsync(range, options, default, call.Aborted);
             await reader.ReadAllAsync(((DeferredKeys)reader.Result).Cursor, size, call.Aborted);
             (options, at) = (new ReadOptions(Consistency.Local), at.Value > 0 ? at : reader.Result.Revision);
         }

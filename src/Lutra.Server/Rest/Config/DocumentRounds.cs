@@ -1,6 +1,5 @@
 using System.Text;
 using Lutra.Abstractions.Documents;
-using Lutra.Node.Api;
 
 namespace Lutra.Server.Rest.Config;
 
@@ -11,7 +10,7 @@ namespace Lutra.Server.Rest.Config;
 /// </remarks>
 internal sealed class DocumentRounds(RestCall call, DocumentCall documents, bool prunes)
 {
-    private readonly Revision arrivedAt = (call.Node as CallerNode)?.Revision ?? Revision.None;
+    private readonly Revision arrivedAt = call.Node.Revision;
 
     // The revision of the current round; none before the first. A round fails only by a later write, so it grows with each.
     private Revision readAt;

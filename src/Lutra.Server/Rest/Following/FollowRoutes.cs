@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Api;
 using Lutra.Node.Api.Reports;
 using Lutra.Node.Model.Reports;
 using Lutra.Protocol.Operators;
@@ -26,9 +25,7 @@ internal static class FollowRoutes
     private static async Task AnswerAsync(RestCall call, FollowCommand? command)
     {
         call.RequireNoQuery();
-        var node = call.Node as CallerNode
-            ?? throw new LutraException(LutraError.InvalidArgument, "This server is not a node. Ask a member of the cluster.");
-        call.Reply(await node.FollowAsync(command, call.Aborted), FollowJson.Format.FollowReport);
+        call.Reply(await call.Node.FollowAsync(command, call.Aborted), FollowJson.Format.FollowReport);
     }
 }
 

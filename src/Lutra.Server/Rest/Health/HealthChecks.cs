@@ -10,19 +10,19 @@ internal sealed class HealthChecks
 
     private static readonly ReadinessCheck Shutdown = new("shutdown", static _ => new("the node is stopping"));
 
-    private readonly Func<LutraNode?> localNode;
+    private readonly LutraNode node;
     private readonly CancellationToken draining;
     private readonly RestFaceOptions options;
     private readonly ReadinessCheck source;
 
-    public HealthChecks(ILutraClient node, Func<LutraNode?> localNode, RestFaceOptions options, CancellationToken draining)
+    public HealthChecks(LutraNode node, RestFaceOptions options, CancellationToken draining)
     {
-        this.localNode = localNode;
+        this.node = node;
         this.draining = draining;
         this.options = options;
 
         // Calls on the node itself would wait while it starts.
-        Store = node is LutraNode local ? local.As(Caller.Inside) : node;
+        Store = node.As(Caller.Inside);
         var serializable = new ReadinessCheck("serializable_read", stop => LookAsync(Consistency.Local, stop));
         source = new ReadinessCheck("source_read", stop => LookAsync(Consistency.Linearizable, stop));
         Live = [AsLiveness(serializable)];
@@ -45,17 +45,16 @@ internal sealed class HealthChecks
     {
         get
         {
-            var checks = Follower is null ? field : [.. field, source];
+            var checks = FollowsAnotherStore ? [.. field, source] : field;
             return IsDraining ? [.. checks, Shutdown] : checks;
         }
     }
 
     public bool IsDraining => draining.IsCancellationRequested;
 
-    public bool IsNodeRunning => localNode() is { Lifecycle.IsEnding: false };
+    public bool IsNodeRunning => !node.Lifecycle.IsEnding;
 
-    /// <summary>The node, while its cluster follows another store.</summary>
-    private LutraNode? Follower => localNode() is { Lifecycle.Running.Following.IsReadOnly: true } node ? node : null;
+    private bool FollowsAnotherStore => node.Lifecycle.Running is { Following.IsReadOnly: true };
 
     /// <summary>
     /// Makes a check pass when a running node refuses it. Such a node opens its data, waits for peers or fetches a snapshot, and a restart
@@ -102,7 +101,7 @@ internal sealed class HealthChecks
     // What a linearizable read needs from a source is a check of its own, so that a probe can exclude it and still require a majority.
     private async ValueTask<string?> ReachMajorityAsync(CancellationToken stop)
     {
-        if (Follower is not { } node)
+        if (!FollowsAnotherStore)
             return await LookAsync(Consistency.Linearizable, stop);
         await node.UpToDateAsync(stop);
         return null;

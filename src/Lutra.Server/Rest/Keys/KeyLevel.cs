@@ -12,7 +12,7 @@ namespace Lutra.Server.Rest.Keys;
 /// <param name="prefixLength">The length of what all keys of the range begin with.</param>
 /// <param name="delimiter">Ends the name of a folder. Empty: there are no folders.</param>
 /// <param name="revision">None: each read sees the newest one.</param>
-internal sealed class KeyLevel(ILutraClient node, KeyRange whole, int prefixLength, byte[] delimiter, Revision revision)
+internal sealed class KeyLevel(CallerNode node, KeyRange whole, int prefixLength, byte[] delimiter, Revision revision)
 {
     private const int RunKeys = 32;
     private const int NameBytesMax = 1024 * 1024;
@@ -56,15 +56,9 @@ internal sealed class KeyLevel(ILutraClient node, KeyRange whole, int prefixLeng
     {
         var run = new Run(this);
         var range = new RangeOperation(rest, Revision: revision, KeysOnly: true);
-        if (node is not CallerNode local)
-        {
-            foreach (var found in (await node.RangeAsync(range with { Limit = RunKeys }, Local, cancellationToken)).KeyValues)
-                run.TryAdd(FoundKey.Of(found));
-            return run.Keys;
-        }
 
         // A range with a limit would also count the remaining keys, which at an older revision means a scan for every folder.
-        using var reader = await local.RunAsync(range, Local, default, cancellationToken);
+        using var reader = await node.RunAsync(range, Local, default, cancellationToken);
         var cursor = ((DeferredKeys)reader.Result).Cursor;
         while (!cursor.IsDone && !run.IsComplete)
             await reader.ReadSliceAsync(cursor, run, cancellationToken);

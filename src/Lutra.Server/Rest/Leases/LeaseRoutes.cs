@@ -1,5 +1,4 @@
 using System.Globalization;
-using Lutra.Node.Api;
 using Lutra.Protocol.Json;
 using Lutra.Protocol.Leases;
 using Lutra.Server.Calls.Auth;
@@ -39,25 +38,24 @@ internal static class LeaseRoutes
     private static async Task ListAsync(RestCall call)
     {
         call.RequireNoQuery();
-        if (call.Node is CallerNode local)
-            await SendListAsync(call, local, lease: null);
-        else
-            call.Reply(new LeasesReply(await call.Node.LeasesAsync(call.Aborted)), LutraJson.Lenient.LeasesReply);
+        await SendListAsync(call, lease: null);
     }
 
     private static async Task GetAsync(RestCall call)
     {
         var withKeys = call.ParseQuery(["keys"]).Flag("keys");
-        if (withKeys && call.Node is CallerNode local)
-            await SendListAsync(call, local, await local.LeaseAsync(LeaseOf(call), withKeys: false, call.Aborted));
+        var lease = await call.Node.LeaseAsync(LeaseOf(call), withKeys: false, call.Aborted);
+        if (withKeys)
+            await SendListAsync(call, lease);
         else
-            Reply(call, await call.Node.LeaseAsync(LeaseOf(call), withKeys, call.Aborted), withKeys);
+            Reply(call, lease);
     }
 
-    private static async Task SendListAsync(RestCall call, CallerNode node, LeaseStatus? lease)
+    private static async Task SendListAsync(RestCall call, LeaseStatus? lease)
     {
         using var sender = new ResultSender(
-            await node.OpenLeaseListAsync(lease?.Lease, call.Aborted), new LeaseListJsonFormat(call.Http.Response, lease), call.Client, call.Aborted);
+            await call.Node.OpenLeaseListAsync(lease?.Lease, call.Aborted), new LeaseListJsonFormat(call.Http.Response, lease), call.Client,
+            call.Aborted);
         await sender.MeasureAsync();
         await sender.SendAsync();
     }
@@ -66,7 +64,7 @@ internal static class LeaseRoutes
     {
         call.RequireNoQuery();
         CrossSite.Refuse(call.Http.Request);
-        Reply(call, await call.Node.KeepAliveAsync(LeaseOf(call), call.Aborted), withKeys: false);
+        Reply(call, await call.Node.KeepAliveAsync(LeaseOf(call), call.Aborted));
     }
 
     private static async Task RevokeAsync(RestCall call)
@@ -75,9 +73,9 @@ internal static class LeaseRoutes
         await LeaseRetries.RevokeAsync(call, LeaseOf(call));
     }
 
-    private static void Reply(RestCall call, LeaseStatus status, bool withKeys) => call.Reply(
+    private static void Reply(RestCall call, LeaseStatus status) => call.Reply(
         new LeaseReply(
-            status.Lease, status.GrantedTtlSeconds, status.TtlSeconds, withKeys ? [.. status.Keys.Select(key => KeyName.Of(key.Span))] : null),
+            status.Lease, status.GrantedTtlSeconds, status.TtlSeconds, Keys: null),
         LutraJson.Lenient.LeaseReply);
 
     private static long LeaseOf(RestCall call)

@@ -1,5 +1,3 @@
-using Lutra.Abstractions.Operations;
-using Lutra.Node.Api;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Requests;
 
@@ -31,13 +29,12 @@ internal readonly record struct PutLease(long Number, Revision? GrantedAt)
     {
         if (TimeToLive(query) is not { } timeToLive)
             return new(query.Number("lease"), GrantedAt: null);
-        ExpiringPut.Grant grant = call.Node is CallerNode node ? node.GrantBoundLeaseAsync : call.Node.GrantLeaseAsync;
 
         // A retry must name the same lease to count as the same request.
-        var lease = (call.Node as CallerNode)?.LeaseOf(options) ?? ExpiringPut.LeaseOf(options);
+        var lease = call.Node.LeaseOf(options);
         try
         {
-            var granted = await grant((long)timeToLive.TotalSeconds, lease, call.Aborted);
+            var granted = await call.Node.GrantBoundLeaseAsync((long)timeToLive.TotalSeconds, lease, call.Aborted);
             return new(granted.Lease, granted.Revision);
         }
         catch (LutraException known) when (known.Error == LutraError.LeaseExists && lease != 0)

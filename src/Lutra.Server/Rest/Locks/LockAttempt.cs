@@ -1,6 +1,4 @@
 using Lutra.Abstractions.Coordination;
-using Lutra.Abstractions.Operations;
-using Lutra.Node.Api;
 using Lutra.Server.Calls;
 using Lutra.Server.Rest.Leases;
 
@@ -61,9 +59,8 @@ internal sealed class LockAttempt(RestCall call, string name, byte[] value, Hold
 
     private async Task<Held?> TrySharedAsync(long id, CancellationToken timedOut, CancellationToken ended)
     {
-        ExpiringPut.Grant grant = call.Node is CallerNode node ? node.GrantBoundLeaseAsync : call.Node.GrantLeaseAsync;
         var askedAt = hold.Time.GetTimestamp();
-        var granted = await LeaseRetries.GrantAsync(call, grant, hold.TtlSeconds, id, ended);
+        var granted = await LeaseRetries.GrantAsync(call, call.Node.GrantBoundLeaseAsync, hold.TtlSeconds, id, ended);
         var entry = await LockEntry.JoinAsync(call.Node, Queue.Range, new PutOperation(Queue.KeyOf(id), value, id), ended);
         var lease = new HeldLease(call.Node, granted, hold, askedAt);
         try

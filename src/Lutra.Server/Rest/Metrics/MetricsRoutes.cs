@@ -18,31 +18,27 @@ internal static class MetricsRoutes
     {
         call.Http.Response.Headers.Vary = "Accept";
         string? accept = call.Http.Request.Headers.Accept;
-        var report = call.Api.Report is { } ask ? await ask(LoopTimeout, call.Aborted) : null;
+        var node = call.Api.Node;
+        var report = await node.ReportAsync(LoopTimeout, call.Aborted);
         using var turn = await call.Client.TurnAsync(call.Aborted);
         var text = new MetricsText(accept is not null && accept.Contains("application/openmetrics-text", StringComparison.OrdinalIgnoreCase));
-        if (report is not null)
-        {
-            ConsensusMetrics.Write(text, report);
-            StoreMetrics.Write(text, report);
-            EtcdMetrics.Write(text, report, call.Api.GrpcCounters is null ? null : call.Api.LocalNode()?.Standing);
-        }
-
+        ConsensusMetrics.Write(text, report);
+        StoreMetrics.Write(text, report);
+        EtcdMetrics.Write(text, report, call.Api.GrpcCounters is null ? null : node.Standing);
         if (call.Api.GrpcCounters is { } calls)
             GrpcMetrics.Write(text, calls);
 
-        if (call.Api.LocalNode() is { } local)
-            ClientMetrics.Write(text, local.Clients, call.Api.ConnectionsMax, showsPrefixes: !local.Auth.IsEnabled);
-        BlockCacheMetrics.Write(text, call.Api.LocalNode()?.Lifecycle.Running?.BlockCache);
-        QuotaMetrics.Write(text, call.Api.LocalNode()?.Lifecycle.Running?.QuotaUses ?? []);
+        ClientMetrics.Write(text, node.Clients, call.Api.ConnectionsMax, showsPrefixes: !node.Auth.IsEnabled);
+        BlockCacheMetrics.Write(text, node.Lifecycle.Running?.BlockCache);
+        QuotaMetrics.Write(text, node.Lifecycle.Running?.QuotaUses ?? []);
         FindingMetrics.Write(text, call.Api.Findings());
-        CertificateMetrics.Write(text, call.Api.Certificates, call.Api.LocalNode()?.Lifecycle.Running?.Tls as PeerTls);
+        CertificateMetrics.Write(text, call.Api.Certificates, node.Lifecycle.Running?.Tls as PeerTls);
         text.One(
             "lutra_access_log_dropped_total", MetricKind.Counter, "Lines that could not be written to the access log.",
-            call.Api.LocalNode()?.Lifecycle.Audit.Access?.Dropped?.Count ?? 0);
+            node.Lifecycle.Audit.Access?.Dropped?.Count ?? 0);
         text.One(
             "lutra_log_dropped_total", MetricKind.Counter, "Lines that a slow or failing log sink has missed.",
-            call.Api.LocalNode()?.Lifecycle.LogQueue.Dropped.Lines ?? 0);
+            node.Lifecycle.LogQueue.Dropped.Lines);
         call.Api.HttpMetrics.Write(text);
         call.Api.ProcessMetrics.Write(text);
         var body = text.ToBytes();

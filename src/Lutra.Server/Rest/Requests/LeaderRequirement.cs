@@ -9,18 +9,18 @@ internal static class LeaderRequirement
     public const string Parameter = "require_leader";
 
     /// <summary>If the request has the header, waits for an election that is under way, and throws if no leader results.</summary>
-    public static ValueTask CheckAsync(RestCall call) => HasHeader(call) && call.Api.LocalNode() is { Standing.LeaderMember: 0 } node
+    public static ValueTask CheckAsync(RestCall call) => HasHeader(call) && call.Api.Node is { Standing.LeaderMember: 0 } node
         ? LeaderWait.WaitAsync(node, NoLeader, call.Aborted)
         : ValueTask.CompletedTask;
 
     /// <summary>The same for a long-running request, which also takes the parameter, and must end if the leader is lost later.</summary>
-    /// <returns>Null if no leader is required, or if the store is a client, which leaves such a node by itself.</returns>
+    /// <returns>Null if no leader is required.</returns>
     public static async ValueTask<LeaderTimeout?> StartAsync(RestCall call, QueryParameters query)
     {
-        if (!(query.Flag(Parameter) || HasHeader(call)) || call.Api.LocalNode() is not { } node)
+        if (!query.Flag(Parameter) && !HasHeader(call))
             return null;
-        await LeaderWait.WaitAsync(node, NoLeader, call.Aborted);
-        return LeaderTimeout.Start(node, call.Api.Options.Time);
+        await LeaderWait.WaitAsync(call.Api.Node, NoLeader, call.Aborted);
+        return LeaderTimeout.Start(call.Api.Node, call.Api.Options.Time);
     }
 
     public static LutraException NoLeader() => new(LutraError.Unavailable, "This node has no leader. Try another node.");

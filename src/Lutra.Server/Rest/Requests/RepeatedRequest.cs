@@ -9,10 +9,10 @@ namespace Lutra.Server.Rest.Requests;
 /// What all attempts of a request agree on, at any node, when the request is more than the one write that the store could recognize by its
 /// idempotency key. Nodes of different releases must derive the same values.
 /// </summary>
-internal sealed class RepeatedRequest(ILutraClient node, string key, string subject)
+internal sealed class RepeatedRequest(CallerNode node, string key, string subject)
 {
     /// <summary>The id for a lease that the request grants.</summary>
-    public long Lease => ExpiringPut.LeaseOf(new(key), Encoding.UTF8.GetBytes($"{(node as CallerNode)?.Caller.Name}\0{subject}"));
+    public long Lease => ExpiringPut.LeaseOf(new(key), Encoding.UTF8.GetBytes($"{node.Caller.Name}\0{subject}"));
 
     /// <summary>The idempotency key for one of the request's writes.</summary>
     public WriteOptions Step(string name) =>

@@ -1,6 +1,5 @@
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Model;
-using Lutra.Node.Api;
 using Lutra.Node.Api.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Rest.Requests;
@@ -20,7 +19,7 @@ internal static class AccountRoutes
 
     private static async Task GetAsync(RestCall call)
     {
-        var (withHashes, node) = (call.ParseQuery(["with_hashes"]).Flag("with_hashes"), NodeOf(call));
+        var (withHashes, node) = (call.ParseQuery(["with_hashes"]).Flag("with_hashes"), call.Node);
         var state = await ((CallerUsers)node.Users).AllAsync(withHashes, call.Aborted);
         call.Http.Response.Headers.CacheControl = "no-store";
         call.Reply(new(state.Revision, node.Options.BcryptCost, AccountExport.Of(state, withHashes)), AccountsJson.Lenient.AccountsReply);
@@ -28,7 +27,7 @@ internal static class AccountRoutes
 
     private static async Task PutAsync(RestCall call)
     {
-        var (query, node) = (call.ParseQuery(["prune", "dry_run", "auth_revision"]), NodeOf(call));
+        var (query, node) = (call.ParseQuery(["prune", "dry_run", "auth_revision"]), call.Node);
         var body = await JsonBody.ReadAsync(call, static (body, _) => body, AccountsJson.Strict.AccountsBody);
         var users = (CallerUsers)node.Users;
         var before = await users.AllAsync(revealsHashes: false, call.Aborted);
@@ -57,7 +56,4 @@ internal static class AccountRoutes
                 LutraError.AuthChangeRefused, "You would lose the role root, and user root has no password. Apply it as a root who stays.");
         }
     }
-
-    private static CallerNode NodeOf(RestCall call) => call.Node as CallerNode
-        ?? throw new LutraException(LutraError.InvalidArgument, "This server is not a node. Ask a member of the cluster.");
 }

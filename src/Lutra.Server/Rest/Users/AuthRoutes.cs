@@ -28,8 +28,7 @@ internal static class AuthRoutes
     private static async Task GetStatusAsync(RestCall call)
     {
         call.RequireNoQuery();
-        var users = call.Api.LocalNode()?.Users ?? call.Node.Users;
-        var status = await users.StatusAsync(call.Aborted);
+        var status = await call.Api.Node.Users.StatusAsync(call.Aborted);
         call.Reply(new AuthReply(status.IsEnabled, status.AuthRevision), LutraJson.Lenient.AuthReply);
     }
 
@@ -45,9 +44,8 @@ internal static class AuthRoutes
         call.RequireNoQuery();
         var body = await JsonBody.ReadAsync(call, static (body, _) => body, LutraJson.Strict.LoginBody);
         call.Record?.AddLogin(body.Name);
-        var token = call.Api.LocalNode() is { } local
-            ? await call.Api.Authenticator.LoginAsync(local, call.Client, body.Name, body.Password, call.Record, call.Aborted)
-            : await call.Node.Users.LoginAsync(body.Name, body.Password, call.Aborted);
+        var token = await call.Api.Authenticator.LoginAsync(
+            call.Api.Node, call.Client, body.Name, body.Password, call.Record, call.Aborted);
         call.Http.Response.Headers.CacheControl = "no-store";
         call.Reply(new TokenReply(token), LutraJson.Lenient.TokenReply);
     }

@@ -1,6 +1,3 @@
-using System.Runtime.CompilerServices;
-using Lutra.Node.Api;
-using Lutra.Node.Watches;
 using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
@@ -48,10 +45,7 @@ internal static class WatchRoutes
         load.AddWatches(1);
         try
         {
-            var batches = call.Node is CallerNode local
-                ? local.WatchAsync(watch, call.Http.Abort, load, waiting.Token)
-                : call.Node.WatchAsync(watch, waiting.Token)
-                    .Select(static each => new StrongBox<SharedBatch?>(SharedBatch.Uncharged(each)));
+            var batches = call.Node.WatchAsync(watch, call.Http.Abort, load, waiting.Token);
             await foreach (var batch in batches.WithCancellation(waiting.Token))
             {
                 // The response starts with the first message, so that a refusal still gets its own status.

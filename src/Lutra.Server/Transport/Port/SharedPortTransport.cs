@@ -16,7 +16,7 @@ namespace Lutra.Server.Transport.Port;
 /// <param name="tls">Null without TLS.</param>
 /// <param name="unreadBytesMax">What a client may send before it is read.</param>
 internal sealed class SharedPortTransport(
-    IServiceProvider services, LutraServerOptions options, ServerAddresses addresses, LutraNode? node, Func<ServerTls?> tls,
+    IServiceProvider services, LutraServerOptions options, ServerAddresses addresses, LutraNode node, Func<ServerTls?> tls,
     int unreadBytesMax) : IConnectionListenerFactory
 {
     private const int Backlog = 512;
@@ -29,7 +29,7 @@ internal sealed class SharedPortTransport(
         // Before a takeover the address stays free for the source, which may only be restarting.
         var logger = services.GetRequiredService<ILoggerFactory>().CreateLogger("Lutra.Server");
         return new(new LateListener(
-            endpoint, () => node?.Lifecycle.Running is { Standing: not null, Following.IsReadOnly: false }, () => Bind(endpoint),
+            endpoint, () => node.Lifecycle.Running is { Standing: not null, Following.IsReadOnly: false }, () => Bind(endpoint),
             logger.LateAddress));
     }
 
@@ -37,17 +37,16 @@ internal sealed class SharedPortTransport(
     {
         var listening = Listen(endpoint);
         var memory = services.GetRequiredService<IMemoryPoolFactory<byte>>().Create();
-        var detachesPeers = node?.Options.PeerSecret is not null || options is { DetachesPeers: true, Tls: null or { Peers: not null } };
+        var detachesPeers = node.Options.PeerSecret is not null || options is { DetachesPeers: true, Tls: null or { Peers: not null } };
         if (!detachesPeers || options.Rest.PeerDoor is not { } accept || endpoint is not IPEndPoint local || !IsForPeers(local))
             return new(new ClientListener(listening, memory, unreadBytesMax));
 
         var logger = services.GetRequiredService<ILoggerFactory>().CreateLogger("Lutra.Server");
-        var secret = node is null ? null : SecretTls.Of(node.Options);
+        var secret = SecretTls.Of(node.Options);
         var peers = new PeerAcceptor(accept, secret is not null ? secret.Answer : tls() is { } secured ? secured.ForPeer : null, line => logger.TlsStatus(line), options.PeerConnectionsMax)
         {
             AllowsCleartext = options.Tls is null && secret is { AllowsCleartext: true },
-            PeerFailed = host => node?.Lifecycle.CalledByUnidentified(host),
-            Reports = node?.Reporter.OverHttp,
+            PeerFailed = host => node.Lifecycle.CalledByUnidentified(host),
         };
         return new(new SharedPortListener(listening, peers, memory, unreadBytesMax));
     }

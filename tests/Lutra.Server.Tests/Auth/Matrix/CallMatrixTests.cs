@@ -14,7 +14,7 @@ public sealed class CallMatrixTests(MatrixNode node) : IClassFixture<MatrixNode>
     {
         using var authenticator = new Authenticator(new());
         var served = node.Servers[0].Routes.Paths.SelectMany(path => path.Routes).Select(route => route.Name)
-            .Union(new EtcdApi(() => null, authenticator, new(), hasTls: false, default).Methods.Keys)
+            .Union(new EtcdApi(LutraNode.Create(new() { InMemory = true }), authenticator, new(), hasTls: false, default).Methods.Keys)
             .Union(GrpcRows.Described.Select(method => $"/{method.Service.FullName}/{method.Name}"));
         Assert.Equal(served.Order(), MatrixCall.All.Select(call => call.Name).Distinct().Order());
     }
@@ -59,9 +59,8 @@ public sealed class CallMatrixTests(MatrixNode node) : IClassFixture<MatrixNode>
 
     private static string Expected(Listener listener, MatrixCaller caller, MatrixCall call)
     {
-        // Without peer certificates, the peer port gives its report to anybody, as it does the data.
         if (listener == Listener.Peer)
-            return call.Name == "GET /doctor/node" ? "in" : "absent";
+            return "absent";
 
         // An untrusted certificate fails in the handshake.
         if (caller is ("certificate", "bad"))

@@ -20,7 +20,7 @@ internal static class RestRows
         .. For(Peers, "GET /raft/stream"),
         .. For(
             User, "GET /status", "GET /leader", "GET /members", "GET /revision", "POST /leases", "GET /doctor", "GET /doctor/cluster",
-            "GET /doctor/node", "GET /console/cluster", "GET /clients", "POST /console/difference?before_bytes=1 ab",
+            "GET /console/cluster", "GET /clients", "POST /console/difference?before_bytes=1 ab",
             "POST /console/yaml a", "POST /console/settings {'a':'b'}", "POST /console/review {'written':[],'replaced':[],'kept':[]}"),
         .. For("self root", "GET /users/{user}"),
         .. For(

@@ -24,7 +24,7 @@ public sealed class WorkloadTokenTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         issuer = await FakeIssuer.StartAsync(time);
-        served = await ServedNode.ListenAsync(auth: new AuthOptions { Time = time });
+        served = new ServedNode(auth: new AuthOptions { Time = time });
         await served.StartAsync(folder);
         http.BaseAddress = new Uri($"http://{served.Address}");
         AuthChange[] changes =
