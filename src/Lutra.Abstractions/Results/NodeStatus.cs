@@ -54,10 +54,10 @@ public sealed record NodeStatus(
     /// <summary>A node in this process is not ready, because a write to its log has been waiting for seconds.</summary>
     internal bool IsDiskStalled { get; init; }
 
-    /// <summary>Null without a quota, and for etcd and releases before 0.5.0.</summary>
+    /// <summary>Null without a quota, and for etcd.</summary>
     internal long? QuotaBytes { get; init; }
 
-    /// <summary>The feature level that the node has applied. Null without a cluster, over gRPC and before 0.9.0.</summary>
+    /// <summary>The feature level that the node has applied. Null without a cluster, and over gRPC.</summary>
     internal long? FeatureLevel { get; init; }
 
     /// <summary>Tells apart two processes that run on copies of one data folder. Null like <see cref="FeatureLevel"/>.</summary>

@@ -25,29 +25,15 @@ internal static class NodeReports
         this OperatorClient client, IEnumerable<string> endpoints, byte[] prefix, int entriesMax, CancellationToken cancellationToken)
     {
         var path = $"{OperatorPaths.Usage}?limit={entriesMax}&prefix_base64={Base64Url.EncodeToString(prefix)}";
-        return RecentAsync(client.CallAsync(endpoints, HttpMethod.Get, path, UsageReply.Read, failed: null, cancellationToken));
+        return client.CallAsync(endpoints, HttpMethod.Get, path, UsageReply.Read, failed: null, cancellationToken);
     }
 
     public static Task<Received<ClientsReply>> ClientsAsync(
         this OperatorClient client, IEnumerable<string> endpoints, CancellationToken cancellationToken) =>
-        RecentAsync(client.CallAsync(endpoints, HttpMethod.Get, OperatorPaths.Clients, ClientsReply.Read, failed: null, cancellationToken));
+        client.CallAsync(endpoints, HttpMethod.Get, OperatorPaths.Clients, ClientsReply.Read, failed: null, cancellationToken);
 
     public static Task<Received<FollowReport>> FollowAsync(
         this OperatorClient client, IEnumerable<string> endpoints, HttpMethod method, string path, CancellationToken cancellationToken) =>
         client.CallAsync(
             endpoints, method, path, json => json.Deserialize(FollowJson.Format.FollowReport), failed: null, cancellationToken);
-
-    /// <summary>Explains the error of a server that lacks the route.</summary>
-    private static async Task<T> RecentAsync<T>(Task<T> call)
-    {
-        try
-        {
-            return await call;
-        }
-        catch (LutraException unknown) when (unknown.Error == LutraError.InvalidArgument && unknown.InnerException is LutraException)
-        {
-            const string Message = "This command needs Lutra 0.6.0 or later. Name a node that has been upgraded in --endpoints.";
-            throw new LutraException(LutraError.Unavailable, Message, unknown);
-        }
-    }
 }

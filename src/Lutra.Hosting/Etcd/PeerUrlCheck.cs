@@ -8,7 +8,7 @@ namespace Lutra.Hosting.Etcd;
 
 /// <summary>
 /// Compares a member's options with the peer URLs that its cluster has recorded. etcd ignores <c>--initial-advertise-peer-urls</c> once it
-/// has data, whereas Lutra 0.3.0 followed it. So a change of it moves the member only where etcd would be left at an address that it has
+/// has data. So a change of it moves the member only where etcd would be left at an address that it has
 /// given up, and never undoes <c>member update</c>.
 /// </summary>
 internal sealed class PeerUrlCheck(LutraNode node, Action<NodeEvent> log)
@@ -27,7 +27,6 @@ internal sealed class PeerUrlCheck(LutraNode node, Action<NodeEvent> log)
                 return true;
             if (HasMoved(own.PeerAddress))
             {
-                // A leader of 0.3.0 ignores this, and follows the node's hello instead.
                 own = await UpdateAsync(own, options.Own.Peer, "--initial-advertise-peer-urls has changed", cancellationToken);
                 if (own.PeerAddress != options.Own.PeerAddress)
                     return false;

@@ -1,6 +1,5 @@
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Model;
-using Lutra.Node.Peers.Messages;
 
 namespace Lutra.Node.Admission;
 
@@ -18,7 +17,7 @@ internal readonly record struct FeatureGate(uint? Level)
         var feature = CommandTraits.Of(adapted).Feature;
         if (feature.Level == Feature.Basic.Level || Has(feature))
             return adapted;
-        if (feature.Level > FeatureLevels.Oldest)
+        if (feature.Level > Feature.Alarms.Level)
             throw NeedsRelease(feature, LutraError.Unavailable);
 
         // Every release reads the command, so it is refused only while a new cluster is known to be agreeing on its level.

@@ -33,7 +33,6 @@ internal sealed class ClusterCreation(FormationState state, Random random, Actio
     // An orchestrator publishes the address of a new replica with a delay.
     private const int AutomaticListenMs = 3000;
 
-    // Members before 0.4.0 dial every two seconds.
     private const int UnidentifiedKeptMs = 5000;
 
     private PeerView? lastSent;

@@ -40,7 +40,7 @@ internal sealed class OwnUrls(UrlOptions options)
         if (members.MemberOf(self) is not { } own)
             return;
 
-        // A leader of 0.3.0, which records no attributes, moves a member only to the address that it announces.
+        // Until its attributes are recorded, a member is moved only to the address that it announces.
         PeerAddress = options.HasPeerUrls && own.Attributes.Length == 0 ? options.Own.PeerAddress : own.PeerAddress;
         Attributes = (options.Own with { Peer = PeerUrlsOf(own) }).ToString();
 

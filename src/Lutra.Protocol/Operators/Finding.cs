@@ -11,9 +11,9 @@ namespace Lutra.Protocol.Operators;
 /// <param name="Command">A command that helps, without placeholders; null: none.</param>
 internal sealed record Finding(string Code, string? Subject, FindingLevel Level, string Text, string Advice, string? Command = null)
 {
-    /// <summary>For reading only: releases before 0.5.0 send no code and no subject.</summary>
+    /// <summary>For reading only: the JSON leaves out a subject that is null.</summary>
     [JsonConstructor]
-    public Finding(FindingLevel level, string text, string advice, string? command = null, string code = "", string? subject = null)
+    public Finding(FindingLevel level, string text, string advice, string code, string? command = null, string? subject = null)
         : this(code, subject, level, text, advice, command)
     {
     }

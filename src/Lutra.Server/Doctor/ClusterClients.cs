@@ -19,7 +19,7 @@ internal static class ClusterClients
         var started = cluster.Members.Where(member => member.Member.HasStarted);
         return new ClientsReply(
             [.. uses.GroupBy(use => (use.Host, use.User)).Select(client => Join([.. client])).OrderByDescending(client => client.Cost)],
-            [.. started.Select(member => GapOf(member, onlyUser is null)).OfType<string>()],
+            [.. started.Select(member => GapOf(member)).OfType<string>()],
             Restricted: onlyUser is not null,
             [.. Costliest(Fleets.Of(uses).Where(fleet => Fleets.HostsOf(fleet) > 1)).Select(fleet => $"{fleet.Text}.")]);
     }
@@ -59,15 +59,9 @@ internal static class ClusterClients
             busiest?.Request ?? "", busiest?.Prefix ?? "", kinds, all.User, all.Failed, all.LastError, all.Connections, all.Scanned);
     }
 
-    private static string? GapOf(ReportedMember member, bool isForRoot) => member.Report switch
+    private static string? GapOf(ReportedMember member) => member.Report switch
     {
         null => $"The clients of node {member.Name} are missing. {member.Fault ?? "It is not reachable."}",
-        { ClientUses: null } old =>
-            $"The clients of node {member.Name} are missing, because it runs release {old.Version}."
-            + (isForRoot && old.Clients is [var heaviest, ..] ? $" Its heaviest: {heaviest.Text}." : ""),
-        { Version: ['0', '.', '6', '.', ..] } old =>
-            $"Node {member.Name} runs release {old.Version}, which does not count failures, connections or the scans of watches."
-            + (old.OmitsClients == true ? " Its lightest clients are missing." : ""),
         { OmitsClients: true } => $"Node {member.Name} has too many clients to report them all. The lightest are summed as 'others'.",
         _ => null,
     };
@@ -76,7 +70,7 @@ internal static class ClusterClients
 /// <summary>The response to <c>GET /clients</c>.</summary>
 /// <param name="Gaps">A sentence for each member whose clients are missing.</param>
 /// <param name="Restricted">Only the caller's own clients are listed.</param>
-/// <param name="Fleets">A sentence for each of the costliest fleets of several hosts. Null before 0.7.0.</param>
+/// <param name="Fleets">A sentence for each of the costliest fleets of several hosts.</param>
 internal sealed record ClientsReply(ClusterClient[] Clients, string[] Gaps, bool Restricted = false, string[]? Fleets = null)
 {
     /// <exception cref="JsonException">The JSON is not such a response.</exception>

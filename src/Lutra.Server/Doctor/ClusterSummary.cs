@@ -81,11 +81,7 @@ internal sealed record ClusterSummary(string Headline, string Detail, IReadOnlyL
                 .OrderByDescending(one => one.millis)];
     }
 
-    // Releases before 0.6.0 report only texts.
-    private static IEnumerable<ClusterFact> TopClients(IReadOnlyList<MemberReport> reports) => reports
-        .Where(node => node.ClientUses is null)
-        .SelectMany(node => node.Clients, (node, client) => (Cost: client.Weight, Text: $"{client.Text}, on node {node.Name}"))
-        .Concat(ClusterClients.Top(reports))
+    private static IEnumerable<ClusterFact> TopClients(IReadOnlyList<MemberReport> reports) => ClusterClients.Top(reports)
         .Where(one => one.Cost >= HeaviestClients.WeightMin)
         .OrderByDescending(one => one.Cost)
         .Take(HeaviestClients.ShownMax)

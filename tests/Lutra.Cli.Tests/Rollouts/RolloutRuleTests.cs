@@ -55,19 +55,6 @@ public sealed class RolloutRuleTests
         }
     }
 
-    [Fact]
-    public void Replicas_that_do_not_report_steadiness_are_timed_from_when_the_last_began_to_serve()
-    {
-        var clock = new MinuteClock();
-        var wait = new SteadyWait(clock);
-        var old = new ReplicaReport("old", ReplicaReport.Ready, 1, 1, Serving: true);
-        Assert.NotNull(wait.FindUnsteady([old]));
-        clock.Minute++;
-        Assert.NotNull(wait.FindUnsteady([old, old]));
-        clock.Minute++;
-        Assert.Null(wait.FindUnsteady([old, old]));
-    }
-
     private sealed class MinuteClock : TimeProvider
     {
         public int Minute { get; set; }

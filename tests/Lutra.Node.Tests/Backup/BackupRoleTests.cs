@@ -10,10 +10,10 @@ public sealed class BackupRoleTests
     [Theory]
     [InlineData(1, 2, false)]
     [InlineData(2, 1, true)]
-    public void Upgraded_nodes_write_the_backup_but_delete_only_as_a_majority_of_all_voters(int upgraded, int older, bool mayDelete)
+    public void Nodes_write_the_backup_but_delete_only_as_a_majority_of_all_voters(int known, int unknown, bool mayDelete)
     {
-        BackupMember[] members = [.. Enumerable.Range(1, upgraded).Select(id => Member(id, keyId: null))];
-        var role = BackupRole.Of(members, unknown: 0, older, established: null, term: 1, hasHeardAll: true);
+        BackupMember[] members = [.. Enumerable.Range(1, known).Select(id => Member(id, keyId: null))];
+        var role = BackupRole.Of(members, unknown, established: null, term: 1, hasHeardAll: true);
         Assert.Equal((1UL, false, mayDelete), (role.WriterTerm, role.Differs, role.MayDelete));
     }
 
@@ -24,7 +24,7 @@ public sealed class BackupRoleTests
     {
         BackupMember[] members = [Member(1, keyId: null), .. keyIds.Select((keyId, at) => Member(at + 2, keyId))];
         var writers = members.Where(own =>
-            BackupRole.Of([own, .. members.Except([own])], unknown: 0, older: 0, established: null, term: 1, hasHeardAll: true)
+            BackupRole.Of([own, .. members.Except([own])], unknown: 0, established: null, term: 1, hasHeardAll: true)
                 .WriterTerm is not null);
         Assert.Equal("a", Assert.Single(writers).Settings.Target.KeyId);
     }
@@ -44,7 +44,7 @@ public sealed class BackupRoleTests
         ];
         BackupMember[] members = [.. activities.Select((activity, at) => Member(at + 1, keyId: null) with { Activity = activity })];
         var roles = members.Select(own =>
-            BackupRole.Of([own, .. members.Except([own])], unknown: 0, older: 0, own.Settings.Target, term: 1, hasHeardAll: true)).ToList();
+            BackupRole.Of([own, .. members.Except([own])], unknown: 0, own.Settings.Target, term: 1, hasHeardAll: true)).ToList();
 
         Assert.Equal(isLost, roles[0].IsLost);
         Assert.Equal(isLost ? 0 : empty, roles.FindIndex(role => role is { WriterTerm: not null, IsStandIn: false }));

@@ -39,15 +39,15 @@ public sealed class EvidenceFormatTests
     }
 
     [Fact]
-    public void A_peer_of_an_older_release_is_refused_with_a_text_only()
+    public void A_peer_of_an_older_protocol_is_told_how_to_upgrade_in_a_text_only()
     {
         var world = new PeerWorld();
         world.Start(1);
-        var hello = PeerWorld.Hello(9, PeerWorld.ClusterB) with { ProtocolMax = 3 };
+        var hello = PeerWorld.Hello(9, PeerWorld.ClusterA) with { ProtocolMin = 1, ProtocolMax = 4 };
         var older = new RawPeer(world, from: 9, to: 1, peer => peer.Send(writer => HelloCodec.Write(writer, hello)));
         world.RunUntil(() => older.Ended is not null);
         var reader = new ByteReader(Assert.Single(older.HelloReceived)[1..]);
-        reader.Text(HelloCodec.RefusalBytesMax);
+        Assert.EndsWith("one at a time to 0.10.0 first.", reader.Text(HelloCodec.RefusalBytesMax), StringComparison.Ordinal);
         Assert.Equal(0, reader.Remaining);
     }
 }

@@ -41,7 +41,7 @@ internal sealed class ModelNode
     public PeerAddress Address => PeerAddress.TryParse(Start.Address, out _)!.Value;
 
     public Hello Hello => new(
-        1, 1, "test", Process!.Members.Cluster, Id, null, Start.Label, true, 1, Address.ToString(), $"client-of-{Start.Label}:1", Process.Stage, Start.Peers, Process.Members.KnownUpTo);
+        5, 5, "test", Process!.Members.Cluster, Id, null, Start.Label, true, 1, Address.ToString(), $"client-of-{Start.Label}:1", Process.Stage, Start.Peers, Process.Members.KnownUpTo);
 
     public void Boot()
     {

@@ -53,43 +53,7 @@ public sealed class PeerValidatorTests
     public void A_node_that_this_one_may_not_know_yet_is_judged_by_consensus_not_here() =>
         Assert.Null(Validate(Subject.HelloOf(4, FormationStage.Begun)));
 
-    [Fact]
-    public void D11_a_boot_counter_of_an_older_release_that_went_back_is_refused()
-    {
-        var check = new OlderReleaseCheck(members);
-        Assert.Null(check.Validate(OlderRelease with { Boots = 7 }, recorded: default, raft: null));
-        Assert.Null(check.Validate(OlderRelease with { Boots = 7 }, recorded: default, raft: null));
-        var refusal = check.Validate(OlderRelease with { Boots = 6 }, recorded: default, raft: null)?.Text;
-        Assert.Contains("its boot count is 6, but boot count 7 was seen earlier", refusal, StringComparison.Ordinal);
-        Assert.Contains("'lutra member replace 2'", refusal, StringComparison.Ordinal);
-        Assert.Null(check.Validate(OlderRelease with { Boots = 8 }, recorded: default, raft: null));
-    }
-
-    [Fact]
-    public void D11_another_process_of_an_older_release_under_the_same_start_number_is_refused()
-    {
-        var check = new OlderReleaseCheck(members);
-        var hello = OlderRelease with { Boots = 7, Run = 1 };
-        Assert.Null(check.Validate(hello, recorded: default, raft: null));
-        var refusal = check.Validate(hello with { Run = 2 }, recorded: default, raft: null)?.Text;
-        Assert.Contains("its boot count 7 was already used by another process", refusal, StringComparison.Ordinal);
-        Assert.Null(check.Validate(hello with { Boots = 8, Run = 2 }, recorded: default, raft: null));
-    }
-
-    [Fact]
-    public void D11_an_image_from_before_the_upgrade_is_refused_but_a_rollback_of_the_program_is_not()
-    {
-        var check = new OlderReleaseCheck(members);
-        var upgraded = new MemberEvidence(OlderRelease.Node, new NodeStart(Boots: 5, Run: 99), new Term(1), Committed: new LogIndex(20));
-        var current = OlderRelease with { Opened = new OpenedLog(new Term(1), new LogIndex(20)) };
-        Assert.NotNull(check.Validate(current with { Boots = 3 }, upgraded, raft: null));
-        Assert.NotNull(check.Validate(OlderRelease with { Boots = 6 }, upgraded, raft: null));
-        Assert.Null(check.Validate(current with { Boots = 6 }, upgraded, raft: null));
-    }
-
     private string? Validate(Hello hello) => PeerValidator.Validate(hello, members)?.Text;
-
-    private static Hello OlderRelease => Subject.HelloOf(2, FormationStage.Begun) with { Opened = new OpenedLog(new Term(1), default) };
 
     /// <summary>The view of a member of a cluster of the nodes 1, 2 and 3.</summary>
     private static ClusterMembers Members(ulong committedAt = 0)

@@ -43,7 +43,7 @@ internal sealed class Subject
 
     /// <summary>Nodes 11, 21, … are node 1 with a new folder. The last digit determines the label and the address.</summary>
     public static Hello HelloOf(ulong node, FormationStage stage = FormationStage.Fresh, string? label = null) => new(
-        1, 1, "test", stage == FormationStage.Begun ? new ClusterId(1) : null, new NodeId(node), null, label ?? $"{node % 10}", true, 1,
+        5, 5, "test", stage == FormationStage.Begun ? new ClusterId(1) : null, new NodeId(node), null, label ?? $"{node % 10}", true, 1,
         $"localhost:{3000 + (node % 10)}", "client:1", stage, [], LogIndex.Zero);
 
     public void Hears(ulong node, FormationStage stage = FormationStage.Fresh, string? label = null)

@@ -49,24 +49,16 @@ public sealed class MemberUrlTests
     }
 
     [Theory]
-    [InlineData(3, First, "")]
-    [InlineData(null, First, "")]
-    [InlineData(4, "", "")]
-    [InlineData(4, First, First)]
-    public void URLs_are_first_stored_when_every_member_can_read_them(int? protocol, string announced, string stored)
+    [InlineData(false, First, "")]
+    [InlineData(true, "", "")]
+    [InlineData(true, First, First)]
+    public void URLs_are_first_stored_when_every_member_is_connected(bool isConnected, string announced, string stored)
     {
         var members = Of(MemberOf(1, ""), MemberOf(2, ""));
-        var other = protocol is { } max ? HelloOf(2, "") with { ProtocolMax = (ushort)max } : null;
+        var other = isConnected ? HelloOf(2, "") : null;
         var completed = MemberAttributes.Complete(members, members.Members, node => node.Value == 1 ? HelloOf(1, announced) : other);
         Assert.Equal([stored, ""], completed.Select(member => member.Attributes));
     }
-
-    [Theory]
-    [InlineData(3, First, true)]
-    [InlineData(3, "", false)]
-    [InlineData(4, First, false)]
-    public void An_older_node_is_refused_once_URLs_are_stored(ushort protocol, string stored, bool isRefused) => Assert.Equal(
-        isRefused, MemberAttributes.Validate(HelloOf(2, "") with { ProtocolMax = protocol }, Of(MemberOf(1, stored))) is not null);
 
     [Fact]
     public void An_announcement_does_not_undo_an_update()

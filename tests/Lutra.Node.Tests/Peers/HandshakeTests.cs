@@ -63,7 +63,7 @@ public sealed class HandshakeTests
         two.SetTargets(PeerWorld.To(1));
         world.RunFor(2);
         Assert.Equal(0, one.Count("heard"));
-        var refusal = $"supports peer protocol versions 1 to 5, not {min} to {max}";
+        var refusal = $"supports peer protocol versions 5 to 5, not {min} to {max}";
         Assert.Contains(two.Events, line => line.Contains(refusal, StringComparison.Ordinal));
     }
 

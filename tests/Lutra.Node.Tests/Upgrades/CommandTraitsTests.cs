@@ -3,7 +3,6 @@ using Lutra.Keyspace.Alarms;
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Model;
 using Lutra.Node.Admission;
-using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 
 namespace Lutra.Node.Tests.Upgrades;
@@ -178,7 +177,7 @@ public sealed class CommandTraitsTests
     public void The_gate_admits_only_what_all_members_can_read() => Assert.All(Encodable, row => Assert.All(Levels, level =>
     {
         var gate = new FeatureGate(level);
-        var readable = Math.Max(level ?? FeatureLevels.Oldest, 1);
+        var readable = Math.Max(level ?? Feature.Alarms.Level, 1);
         if (row.Level <= readable || row.GateRefusal is null)
         {
             Assert.InRange(LevelOfEntry(gate.Admit(row.Command), Caller.Nobody), 1u, readable);

@@ -62,8 +62,8 @@ public sealed class ReportFormatTests
     {
         Assert.Equal("2", Read("""{"name":"2","later":{"a":[1]},"role":"witness"}""").Name);
         var reply = DoctorReply.Read(
-            JsonElement.Parse("""{"members":1,"answering":1,"findings":[{"level":"hint","text":"a","advice":"b"}]}"""));
-        Assert.Equal(new Finding(FindingLevel.Note, "a", "b"), Assert.Single(reply.Findings));
+            JsonElement.Parse("""{"members":1,"answering":1,"findings":[{"code":"c","level":"hint","text":"a","advice":"b"}]}"""));
+        Assert.Equal(new Finding("c", Subject: null, FindingLevel.Note, "a", "b"), Assert.Single(reply.Findings));
     }
 
     [Theory]

@@ -79,8 +79,6 @@ internal sealed class ClientsCommand : ClientCommand
                 ErrorOutput.Hint(ResultWriter.Text($"{worst.Address} has the most failed requests: {worst.Failed}{ErrorOf(worst)}."));
         }
 
-        if (all.Fleets is null)
-            ErrorOutput.Hint("The node that responded runs a release before 0.7.0, so failures, connections and scans are missing.");
         if (shown.Length < all.Clients.Length)
             ErrorOutput.Hint($"{shown.Length} of {all.Clients.Length} clients are listed. --limit 0 lists all.");
         if (all.Restricted)

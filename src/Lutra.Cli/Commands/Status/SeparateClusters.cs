@@ -33,5 +33,5 @@ internal static class SeparateClusters
 
 /// <summary>Who has answered at an endpoint. Only the address is known of a node that has not responded, or has no cluster yet.</summary>
 /// <param name="Node">The id of the data directory, which its copies share.</param>
-/// <param name="Run">The id of the process; null before 0.9.0.</param>
+/// <param name="Run">The id of the process, if the node reports it.</param>
 internal sealed record EndpointIdentity(string Address, string? Cluster = null, string? Node = null, string? Run = null);

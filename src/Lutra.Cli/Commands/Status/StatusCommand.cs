@@ -54,7 +54,7 @@ internal sealed class StatusCommand : ClientCommand
             : waiting;
     }
 
-    /// <summary>What a node says of the whole cluster; null for etcd and for older versions.</summary>
+    /// <summary>What a node says of the whole cluster; null for etcd.</summary>
     private static async Task<ClusterReply?> ReportAsync(
         OperatorClient reports, IReadOnlyList<string> endpoints, CancellationToken cancellationToken)
     {

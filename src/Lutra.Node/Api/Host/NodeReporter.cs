@@ -57,7 +57,6 @@ internal static class NodeReporter
                 member.Label, traffic.IsConnected, traffic.RoundTrips, traffic.SentBytes, traffic.ReceivedBytes, traffic.QueuedBytes, traffic.DroppedFrames, lag)
             {
                 Member = member.Id.Value,
-                Protocol = loop.Peers.HelloOf(node)?.ProtocolMax,
                 DialFailure = loop.Peers.DialFailureOf(node),
                 ConfiguredAddress = loop.Peers.HelloOf(node)?.ConfiguredAddress,
                 FramesUndeliverable = traffic.UndeliverableFrames,

@@ -7,7 +7,6 @@ namespace Lutra.Node.Api.Reports;
 /// <param name="Millis">The sum of the durations of its requests, without those that wait by design.</param>
 /// <param name="Events">The changes that its watches were sent.</param>
 /// <param name="Leases">Those that it was granted and that still exist.</param>
-/// <param name="Failed">Since 0.7.0, like the following.</param>
 /// <param name="Scanned">Its share of the changes that were scanned for watches that were behind.</param>
 /// <param name="FleetHosts">Only in the sum of a fleet's lightest clients: the hosts of the whole fleet at this node.</param>
 internal sealed record ClientUse(

@@ -22,7 +22,7 @@ internal sealed record MemberReport
 
     public string Version { get; set; } = "";
 
-    /// <summary>Null before there is a cluster. Since 0.9.0.</summary>
+    /// <summary>Null before there is a cluster.</summary>
     public long? FeatureLevel { get; set; }
 
     /// <summary>A <see cref="NodeRole"/> in snake case.</summary>
@@ -36,7 +36,7 @@ internal sealed record MemberReport
 
     public long LeaderChanges { get; set; }
 
-    /// <summary>Those of the last 15 minutes that no shutdown explains. Since 0.6.0.</summary>
+    /// <summary>Those of the last 15 minutes that no shutdown explains.</summary>
     public int RecentElections { get; set; }
 
     public ulong CommitIndex { get; set; }
@@ -58,13 +58,12 @@ internal sealed record MemberReport
 
     public ReportedPeer[] Peers { get; set; } = [];
 
-    /// <summary>May include this member. Since 0.5.0.</summary>
+    /// <summary>May include this member.</summary>
     public SlowMember[] SlowMembers { get; set; } = [];
 
-    /// <summary>The nodes that this one has recently refused, or was refused by. Since 0.4.0.</summary>
+    /// <summary>The nodes that this one has recently refused, or was refused by.</summary>
     public ReportedRefusal[] Refusals { get; set; } = [];
 
-    /// <summary>Since 0.5.0.</summary>
     public ReportedIssuer[] FailingIssuers { get; set; } = [];
 
     /// <summary>The member's wall clock.</summary>
@@ -75,7 +74,7 @@ internal sealed record MemberReport
     /// <summary>The node's loop did not respond, so the values that only the loop knows are missing.</summary>
     public bool Hangs { get; set; }
 
-    /// <summary>How long a write to the log has waited, if the member is not ready because of it. Since 0.6.0.</summary>
+    /// <summary>How long a write to the log has waited, if the member is not ready because of it.</summary>
     public TimeSpan? DiskStalled { get; set; }
 
     public TimeSpan ApplyStalled { get; set; }
@@ -88,19 +87,18 @@ internal sealed record MemberReport
     /// <summary>Leader only: the members whose data differs although no majority agrees on one copy.</summary>
     public string[] Different { get; set; } = [];
 
-    /// <summary>The member is replacing corrupt data; <see cref="Health"/> has the progress. Since 0.4.0.</summary>
+    /// <summary>The member is replacing corrupt data; <see cref="Health"/> has the progress.</summary>
     public bool Repairing { get; set; }
 
-    /// <summary>Damage in a table that no other copy can replace. Since 0.5.0.</summary>
+    /// <summary>Damage in a table that no other copy can replace.</summary>
     public string? TableDamage { get; set; }
 
-    /// <summary>Damage in a part of the log that is not dropped yet. Since 0.5.0.</summary>
+    /// <summary>Damage in a part of the log that is not dropped yet.</summary>
     public string? LogDamage { get; set; }
 
     /// <summary>The disk is full or the quota is reached.</summary>
     public bool OutOfSpace { get; set; }
 
-    /// <summary>Since 0.4.0.</summary>
     public bool? DiskFull { get; set; }
 
     /// <summary>In bytes, like all sizes. Null without a data directory.</summary>
@@ -126,7 +124,6 @@ internal sealed record MemberReport
 
     public long? LogBytes { get; set; }
 
-    /// <summary>Null before 0.3.0.</summary>
     public ReportedLimit[]? Capacity { get; set; }
 
     public long Memory { get; set; }
@@ -144,19 +141,19 @@ internal sealed record MemberReport
 
     public long Dropped { get; set; }
 
-    /// <summary>Null unless the access log has dropped lines in the last hour. Since 0.5.0.</summary>
+    /// <summary>Null unless the access log has dropped lines in the last hour.</summary>
     public string? AccessLogLoss { get; set; }
 
-    /// <summary>Null unless many logins have failed in the last minute. Since 0.6.0.</summary>
+    /// <summary>Null unless many logins have failed in the last minute.</summary>
     public string? FailedLogins { get; set; }
 
     /// <summary>The heaviest and the most limited clients. Only for root.</summary>
     public ReportedClient[] Clients { get; set; } = [];
 
-    /// <summary>The clients by kind of request, the costliest first. Only for root. Since 0.6.0.</summary>
+    /// <summary>The clients by kind of request, the costliest first. Only for root.</summary>
     public ClientUse[]? ClientUses { get; set; }
 
-    /// <summary>The lightest clients did not fit into <see cref="ClientUses"/>. Since 0.6.0.</summary>
+    /// <summary>The lightest clients did not fit into <see cref="ClientUses"/>.</summary>
     public bool? OmitsClients { get; set; }
 
     public ReportedSamples Samples { get; set; } = new();
@@ -164,19 +161,18 @@ internal sealed record MemberReport
     /// <summary>Peers can connect without TLS, and the user has not accepted that.</summary>
     public bool CleartextPeers { get; set; }
 
-    /// <summary>How a peer can bypass authentication: "unverified" or "client_ca". Since 0.5.0.</summary>
+    /// <summary>How a peer can bypass authentication: "unverified" or "client_ca".</summary>
     public string? OpenPeers { get; set; }
 
     /// <summary>When the certificate for clients expires; null without TLS for clients.</summary>
     public DateTimeOffset? CertificateEnd { get; set; }
 
-    /// <summary>The certificates and CAs in use. Null before 0.4.0.</summary>
+    /// <summary>The certificates and CAs in use.</summary>
     public ReportedCertificate[]? Certificates { get; set; }
 
-    /// <summary>Why changed certificate files were not loaded. Since 0.4.0.</summary>
+    /// <summary>Why changed certificate files were not loaded.</summary>
     public string[] CertificateFaults { get; set; } = [];
 
-    /// <summary>Since 0.4.0.</summary>
     public ReportedSettings Settings { get; set; } = new();
 
     public DateTimeOffset? LastSnapshot { get; set; }
@@ -184,7 +180,7 @@ internal sealed record MemberReport
     /// <summary>When a snapshot last ended before it was complete; null: none since the last complete one.</summary>
     public DateTimeOffset? UnfinishedSnapshot { get; set; }
 
-    /// <summary>Snapshots whose receivers have stopped reading. Since 0.4.0.</summary>
+    /// <summary>Snapshots whose receivers have stopped reading.</summary>
     public ReportedDownload[] StalledSnapshots { get; set; } = [];
 
     /// <summary>Equal for equal destinations. Null without a continuous backup; <see cref="BackupStatus"/> explains the rest.</summary>
@@ -218,7 +214,6 @@ internal sealed record MemberReport
 
     public string? BackupVerifyFailure { get; set; }
 
-    /// <summary>Since 0.4.0, like the rest unless stated.</summary>
     public string? BackupVerifyInterruption { get; set; }
 
     public string? BackupTimeline { get; set; }
@@ -234,7 +229,7 @@ internal sealed record MemberReport
 
     public DateTimeOffset? BackupNewGapTo { get; set; }
 
-    /// <summary>The number of such gaps. Since 0.9.0, like the next.</summary>
+    /// <summary>The number of such gaps.</summary>
     public int? BackupNewGaps { get; set; }
 
     /// <summary>The longest of them, oldest first.</summary>

@@ -13,9 +13,6 @@ internal sealed record ReportedPeer
 
     public bool Connected { get; set; }
 
-    /// <summary>The newest peer protocol of a connected peer. Since 0.4.0, like the next four.</summary>
-    public int? Protocol { get; set; }
-
     /// <summary>Why the last attempt to connect failed.</summary>
     public string? Failure { get; set; }
 
@@ -31,7 +28,7 @@ internal sealed record ReportedPeer
     /// <summary>Leader only, like the rest: the entries that the peer is not known to have.</summary>
     public long? Lag { get; set; }
 
-    /// <summary>The peer has lacked a committed entry for at least this long. Since 0.3.0.</summary>
+    /// <summary>The peer has lacked a committed entry for at least this long.</summary>
     public TimeSpan? Behind { get; set; }
 
     /// <summary>The size of the snapshot that is being sent to the peer.</summary>
@@ -83,16 +80,16 @@ internal sealed record ReportedCertificate(bool ForPeers, string Kind, string Su
     /// <summary>The node has generated it, and renews it when it starts.</summary>
     public bool Generated { get; set; }
 
-    /// <summary>Such as "a SHA-1 signature". Since 0.5.0.</summary>
+    /// <summary>Such as "a SHA-1 signature".</summary>
     public string? Weakness { get; set; }
 
-    /// <summary>The host that the node advertises, if its own certificate does not cover it. Since 0.9.0.</summary>
+    /// <summary>The host that the node advertises, if its own certificate does not cover it.</summary>
     public string? MissingHost { get; set; }
 
-    /// <summary>It is Lutra's CA for peers, and the node still trusts an older one. Since 0.10.0.</summary>
+    /// <summary>It is Lutra's CA for peers, and the node still trusts an older one.</summary>
     public bool HasPredecessor { get; set; }
 
-    /// <summary>It is Lutra's CA for peers, and the node already trusts a newer one. Since 0.10.0.</summary>
+    /// <summary>It is Lutra's CA for peers, and the node already trusts a newer one.</summary>
     public bool HasSuccessor { get; set; }
 
     /// <summary>A trusted CA that may have issued nothing that is in use.</summary>

@@ -164,7 +164,6 @@ internal static class MemberReportSections
         Id = IdOf(peer.Member),
         Name = peer.Label,
         Connected = peer.IsConnected,
-        Protocol = peer.Protocol,
         Failure = peer.DialFailure?.Message,
         ConfiguredAddress = peer.ConfiguredAddress is { } configured ? PrintableText.Of(configured) : null,
         Refused = peer.DialFailure is { IsRefused: true },

@@ -73,7 +73,7 @@ internal sealed class ScheduledVerification(BackupContext context, TimeSpan inte
         return result.Restored is not null;
     }
 
-    /// <summary>0.4.0 knows a finding only by its message. It may have been the writer, and may be again during an upgrade.</summary>
+    /// <summary>0.4.0 stored an acknowledged finding by its message.</summary>
     private void ShareAcknowledgements(IReadOnlyList<BackupFinding> findings)
     {
         foreach (var finding in findings)

@@ -26,10 +26,10 @@ internal sealed class EvidenceTable
     }
 
     /// <summary>Takes over what a leader knows of its followers.</summary>
-    public void MergeAcknowledgements(RaftStatus status, HashSet<NodeId> except)
+    public void MergeAcknowledgements(RaftStatus status)
     {
         // Entries that are acknowledged but not committed may be overwritten by a later leader.
-        foreach (var follower in status.Followers.Where(follower => !except.Contains(follower.Node)))
+        foreach (var follower in status.Followers)
             Merge(new MemberEvidence(follower.Node, default, default, follower.Matched < status.Commit ? follower.Matched : status.Commit));
     }
 

@@ -57,7 +57,7 @@ internal sealed class MemberSurvey(RaftNode raft, Witness witness, long beganMs)
                     .Select(member => PrintableText.Of(member.Label)).Distinct().Order(StringComparer.Ordinal),
             ];
             if (silent.Length > 0)
-                return $"writes may exist only on members that are down, removed or older than 0.5.0: {string.Join(", ", silent)}";
+                return $"writes may exist only on members that are down or removed: {string.Join(", ", silent)}";
             // If all members have moved, nobody is found at a recorded address.
             if (!wasDialled && hasMemberStayed)
                 return "it does not run at the member's address, where the current directory may be";

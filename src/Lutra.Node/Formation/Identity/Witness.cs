@@ -21,7 +21,6 @@ internal sealed class Witness
     private readonly EvidenceFile file;
     private readonly Action<Action> onLoop;
     private readonly EvidenceTable table = new();
-    private readonly HashSet<NodeId> downgraded = [];
     private RaftNode? raft;
     private Func<Term> durableTerm = () => default;
     private bool isAnnounced;
@@ -92,19 +91,6 @@ internal sealed class Witness
     /// <summary>What is on record about another member; the default if nothing is.</summary>
     public MemberEvidence EvidenceOf(NodeId member) => table.All.FirstOrDefault(known => known.Node == member);
 
-    /// <summary>
-    /// Notes which release an accepted peer runs. The record of a member that was rolled back to an older release stays as it is, because
-    /// <see cref="OlderReleaseCheck"/> compares it with the log that the member's process began with.
-    /// </summary>
-    public void Met(Hello hello)
-    {
-        if (hello.KeepsEvidence || EvidenceOf(hello.Node).Start == default)
-            downgraded.Remove(hello.Node);
-        else
-            downgraded.Add(hello.Node);
-        Merge(hello.Evidence);
-    }
-
     /// <summary>Adopts the evidence of an accepted peer about the other members.</summary>
     public void Merge(IReadOnlyList<MemberEvidence> evidence)
     {
@@ -155,7 +141,7 @@ internal sealed class Witness
     private void Observe()
     {
         if (raft?.Role == RoleName.Leader)
-            table.MergeAcknowledgements(raft.Status, except: downgraded);
+            table.MergeAcknowledgements(raft.Status);
         if (isAnnounced && Own.Verdict is null)
             table.Merge(new MemberEvidence(self, Start, durableTerm(), raft!.Commit < raft.Durable ? raft.Commit : raft.Durable));
     }
@@ -164,7 +150,7 @@ internal sealed class Witness
     {
         var frame = new EvidenceFrame(Evidence);
         sent = (table.Version, nowMs);
-        foreach (var peer in peers.Hellos.Where(peer => peer.KeepsEvidence))
+        foreach (var peer in peers.Hellos)
             peers.Send(peer.Node, frame);
     }
 

@@ -110,9 +110,6 @@ internal sealed record PeerReport(
     /// <summary>The member id.</summary>
     public ulong Member { get; init; }
 
-    /// <summary>The newest peer protocol that it speaks; null if it is not connected.</summary>
-    internal int? Protocol { get; init; }
-
     /// <summary>Why the last attempt to connect failed, or null.</summary>
     internal DialFailure? DialFailure { get; init; }
 

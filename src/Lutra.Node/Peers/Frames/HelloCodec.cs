@@ -9,11 +9,10 @@ namespace Lutra.Node.Peers.Frames;
 /// Hello: u32 magic "LUT1", u16 oldest and u16 newest protocol, cluster name, u8 stage, u8 flags (1: a cluster id follows, 2: an expected
 /// node follows, 4: the id was set by the user, 8: automatic membership, 16: stopping, 32: a leader priority follows), u64 node, [u128
 /// cluster], [u64 expected], label, varint boots, peer address, client address, varint count of configured addresses and these, u128 base
-/// state, varint term and varint last index at its start, varint index of the configuration, u64 run, varint feature level (missing from
-/// release 0.1.0), [i8 leader priority], and since protocol 4 the u128 intended cluster, the evidence, with flag 64 the attributes, and
-/// u8 more flags (1: it wants to stop, 2: the configured address follows, 4: a summary follows). Flag 128: it joins under any cluster
-/// name. Readers ignore what follows, so later versions can add fields. Refused: a text, and since protocol 4 a u8 cause and the sender's
-/// hello. Ping and Pong: u64, echoed.
+/// state, varint term and varint last index at its start, varint index of the configuration, u64 run, varint feature level, [i8 leader
+/// priority], u128 intended cluster, the evidence, with flag 64 the attributes, and u8 more flags (1: it wants to stop, 2: the configured
+/// address follows, 4: a summary follows). Flag 128: it joins under any cluster name. Readers ignore what follows, so later versions can
+/// add fields. Refused: a text, and optionally a u8 cause and the sender's hello. Ping and Pong: u64, echoed.
 /// </summary>
 internal static class HelloCodec
 {
@@ -76,8 +75,6 @@ internal static class HelloCodec
         writer.Varint(hello.FeatureLevel);
         if (hello.LeaderPriority != 0)
             writer.Byte(unchecked((byte)hello.LeaderPriority));
-        if (!hello.KeepsEvidence)
-            return;
         writer.UInt128(hello.Intended?.Value ?? 0);
         EvidenceCodec.Write(writer, hello.Evidence);
         if (hello.Attributes.Length > 0)
@@ -126,10 +123,15 @@ internal static class HelloCodec
         var opened = new OpenedLog(new Term(reader.Varint()), new LogIndex(reader.Varint()));
         var configurationIndex = new LogIndex(reader.Varint());
         var run = reader.UInt64();
-        var featureLevel = reader.Remaining > 0 ? reader.VarintUInt32() : FeatureLevels.Oldest;
-        var hello = new Hello(
-            protocolMin, protocolMax, clusterName, cluster, node, expected, label, (flags & LabelGiven) != 0, boots, peerAddress, clientAddress, stage, listed,
-            configurationIndex)
+        var featureLevel = reader.VarintUInt32();
+        var leaderPriority = (flags & HasPriority) != 0 ? unchecked((sbyte)reader.Byte()) : default;
+        var intended = reader.UInt128();
+        var evidence = EvidenceCodec.Read(ref reader);
+        var attributes = (flags & HasAttributes) != 0 ? reader.Text(MemberUrls.BytesMax) : "";
+        var moreFlags = reader.Byte();
+        return new Hello(
+            protocolMin, protocolMax, clusterName, cluster, node, expected, label, (flags & LabelGiven) != 0, boots, peerAddress,
+            clientAddress, stage, listed, configurationIndex)
         {
             BaseState = baseState,
             Opened = opened,
@@ -137,16 +139,7 @@ internal static class HelloCodec
             FeatureLevel = featureLevel,
             AutoMembership = (flags & AutoMembership) != 0,
             IsStopping = (flags & Stopping) != 0,
-            LeaderPriority = (flags & HasPriority) != 0 ? unchecked((sbyte)reader.Byte()) : default,
-        };
-        if (!hello.KeepsEvidence)
-            return hello;
-        var intended = reader.UInt128();
-        var evidence = EvidenceCodec.Read(ref reader);
-        var attributes = (flags & HasAttributes) != 0 ? reader.Text(MemberUrls.BytesMax) : "";
-        var moreFlags = reader.Byte();
-        return hello with
-        {
+            LeaderPriority = leaderPriority,
             Intended = intended == 0 ? null : new ClusterId(intended),
             Evidence = evidence,
             Attributes = attributes,
@@ -157,7 +150,7 @@ internal static class HelloCodec
         };
     }
 
-    /// <param name="sender">Null for a receiver that may not know protocol 4, or has not proved who it is. It gets only the text.</param>
+    /// <param name="sender">Null for a receiver whose hello is unknown. It gets only the text.</param>
     public static void WriteRefused(ByteWriter writer, PeerRefusal refusal, Hello? sender)
     {
         var start = writer.Length;

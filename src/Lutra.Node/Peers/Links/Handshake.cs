@@ -11,7 +11,6 @@ internal static class Handshake
 
     /// <summary>
     /// Adds advice to a refusal where it is shown. The refusal itself names no option, because the other end may call it differently.
-    /// Releases up to 0.3.0 send their own advice.
     /// </summary>
     public static string WithAdvice(string refusal, OptionNames names) =>
         refusal.Contains(OtherClusterName, StringComparison.Ordinal) && refusal.EndsWith("'.", StringComparison.Ordinal)
@@ -49,7 +48,8 @@ internal static class Handshake
             : $"The peer certificate does not cover the advertised address {theirs.PeerAddress}.";
 
     public static string WrongProtocol(ushort offeredMin, ushort offeredMax) =>
-        $"This node supports peer protocol versions {PeerProtocol.Min} to {PeerProtocol.Max}, not {offeredMin} to {offeredMax}.";
+        $"This node supports peer protocol versions {PeerProtocol.Min} to {PeerProtocol.Max}, not {offeredMin} to {offeredMax}."
+        + (offeredMax < PeerProtocol.Min ? $" {PeerProtocol.UpgradeAdvice}" : "");
 
     /// <summary>False if the other end runs a copy of this node's data folder.</summary>
     public static bool IsSameProcess(Hello own, Hello theirs) =>

@@ -199,7 +199,7 @@ internal sealed class LinkSet(INetwork network, Hello hello, PeerOptions options
         Report(link, refusal, peer, byPeer: false, refusal.Text);
         if (refusal.ShowsEvidence)
             SendHello(link);
-        link.Outgoing.AddRefused(refusal, peer is { KeepsEvidence: true } ? Own with { Summary = refusal.Answer } : null);
+        link.Outgoing.AddRefused(refusal, peer is not null ? Own with { Summary = refusal.Answer } : null);
         CloseOnceSent(link, refusal.Text);
     }
 

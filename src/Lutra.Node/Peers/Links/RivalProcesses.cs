@@ -43,7 +43,7 @@ internal sealed class RivalProcesses(LinkSet links, IPeerEvents events)
     // The first process to be admitted gets on record, and then keeps the place. So a clone must not win by being a little faster.
     private PeerRefusal? WaitForOriginal(Hello newcomer)
     {
-        if (!newcomer.KeepsEvidence || !links.IsExpected(newcomer.Node) || links.ExpectedAt(newcomer.Location) == newcomer.Node)
+        if (!links.IsExpected(newcomer.Node) || links.ExpectedAt(newcomer.Location) == newcomer.Node)
             return null;
         if (moved.Count == MovedMax && !moved.ContainsKey(newcomer.Run))
             moved.Clear();

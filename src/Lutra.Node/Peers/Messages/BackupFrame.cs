@@ -5,8 +5,7 @@ using System.Text;
 namespace Lutra.Node.Peers.Messages;
 
 /// <summary>
-/// A member's part in the continuous backup, and what it knows of the cluster's. Only for peers from
-/// <see cref="PeerProtocol.AgreesOnBackup"/> on.
+/// A member's part in the continuous backup, and what it knows of the cluster's.
 /// </summary>
 /// <param name="Settings">Null: the sender has no backup.</param>
 /// <param name="Damage">The fingerprints of the damage that the sender has found and nobody has acknowledged.</param>

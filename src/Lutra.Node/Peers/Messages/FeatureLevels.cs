@@ -8,8 +8,8 @@ namespace Lutra.Node.Peers.Messages;
 /// </summary>
 internal static class FeatureLevels
 {
-    /// <summary>The level of release 0.1.0, whose nodes announce none.</summary>
-    public const uint Oldest = 3;
+    /// <summary>The lowest level that an admitted node reads, and so also one that is absent.</summary>
+    public const uint Oldest = 7;
 
     /// <summary>The highest level that all members can read.</summary>
     /// <param name="helloOf">The latest hello of a node; null if it is not connected.</param>
@@ -18,7 +18,9 @@ internal static class FeatureLevels
 
     /// <summary>The reason to refuse a node that cannot read this node's log, or null.</summary>
     /// <param name="inUse">The feature level of the log.</param>
-    public static string? Validate(Hello hello, uint inUse) => hello.FeatureLevel >= inUse
-        ? null
-        : $"The cluster uses feature level {inUse}, but node {hello.Node} (label {hello.Label}) supports levels up to {hello.FeatureLevel}: start it with a later release of Lutra.";
+    public static string? Validate(Hello hello, uint inUse) =>
+        hello.FeatureLevel < Oldest ? $"Node {hello.Node} (label {hello.Label}) is too old. {PeerProtocol.UpgradeAdvice}"
+        : hello.FeatureLevel < inUse ? $"The cluster uses feature level {inUse}, but node {hello.Node} (label {hello.Label}) supports "
+            + $"levels up to {hello.FeatureLevel}: start it with a later release of Lutra."
+        : null;
 }

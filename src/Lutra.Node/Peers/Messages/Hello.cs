@@ -30,7 +30,7 @@ internal enum FormationStage : byte
 /// <param name="Expected">The node that the dialling end wants to reach; null if it only knows the address, and in the answer.</param>
 /// <param name="LabelGiven">The id was set by the user.</param>
 /// <param name="Boots">How many times this data folder was started. Only goes back if the folder was replaced by an older copy.</param>
-/// <param name="Listed">The configured peers, each as host:port or id=host:port. Releases before 0.3.0 do not normalize them.</param>
+/// <param name="Listed">The configured peers, each as host:port or id=host:port.</param>
 /// <param name="ConfigurationIndex">
 /// The node knows the members up to this log index. If two nodes disagree about a member, the higher index is right.
 /// </param>
@@ -96,11 +96,8 @@ internal sealed record Hello(
 
     internal NodeStart Start => new(Boots, Run);
 
-    /// <summary>Whether the sender knows <see cref="Evidence"/> and <see cref="Intended"/>.</summary>
-    internal bool KeepsEvidence => ProtocolMax >= PeerProtocol.KeepsEvidence;
-
     /// <summary>Whether a place in <paramref name="cluster"/> may be given to the sender although it has not asked for one.</summary>
-    internal bool MayJoin(ClusterId? cluster) => CanBeTakenIn && (Stage == FormationStage.Alone || !KeepsEvidence || Intended == cluster);
+    internal bool MayJoin(ClusterId? cluster) => CanBeTakenIn && (Stage == FormationStage.Alone || Intended == cluster);
 }
 
 /// <summary>

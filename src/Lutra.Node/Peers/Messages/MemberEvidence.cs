@@ -19,5 +19,5 @@ internal readonly record struct MemberEvidence(NodeId Node, NodeStart Start, Ter
         other.Committed > Committed ? other.Committed : Committed);
 }
 
-/// <summary>The sender's evidence about all members. Only for peers from <see cref="PeerProtocol.KeepsEvidence"/> on.</summary>
+/// <summary>The sender's evidence about all members.</summary>
 internal sealed record EvidenceFrame(IReadOnlyList<MemberEvidence> Members) : PeerFrame;

@@ -65,7 +65,7 @@ internal sealed record TransferEndedFrame(ulong Transfer, string Reason) : PeerF
 
 /// <summary>
 /// Asks for the receiver's state as it is after the log index or later, because the sender's own tables are damaged. Answered by
-/// <see cref="TransferBeginFrame"/> with the same number, or not yet. Only for peers from <see cref="PeerProtocol.GivesState"/> on.
+/// <see cref="TransferBeginFrame"/> with the same number, or not yet.
 /// </summary>
 /// <param name="Committed">Known to the sender as committed, so that the receiver can commit as much without a leader.</param>
 internal sealed record StateWantedFrame(ulong Transfer, LogIndex AtLeast, LogPosition Committed) : PeerFrame
@@ -75,8 +75,7 @@ internal sealed record StateWantedFrame(ulong Transfer, LogIndex AtLeast, LogPos
 }
 
 /// <summary>
-/// The leader asks for the hash of a piece of the keys' history. Answered by <see cref="HashFrame"/>. Only for peers from
-/// <see cref="PeerProtocol.ComparesData"/> on, like the next two.
+/// The leader asks for the hash of a piece of the keys' history. Answered by <see cref="HashFrame"/>.
 /// </summary>
 internal sealed record HashWantedFrame(ulong Number, HistoryPiece Piece) : PeerFrame;
 
@@ -90,20 +89,20 @@ internal sealed record HashFrame(ulong Number, UInt128? Hash) : PeerFrame;
 /// <param name="Others">Other members whose hash was wrong.</param>
 internal sealed record DataDiffersFrame(ulong Number, IReadOnlyList<NodeId> Others) : PeerFrame;
 
-/// <summary>How far a member is behind. Only for peers from <see cref="PeerProtocol.ReportsLag"/> on.</summary>
+/// <summary>How far a member is behind.</summary>
 /// <param name="RequestDelayMillis">Client requests that arrived within this time may still wait for the sender's thread pool.</param>
 /// <param name="ApplyDelayMillis">How long committed entries wait to be applied or flushed.</param>
 internal sealed record LagFrame(LogIndex Applied, long RequestDelayMillis, long ApplyDelayMillis) : PeerFrame;
 
-/// <summary>How old the history is. Only for peers from <see cref="PeerProtocol.SharesHistoryAges"/> on.</summary>
+/// <summary>How old the history is.</summary>
 /// <param name="Compaction">The compacted revision, and the time since that compaction.</param>
 /// <param name="Revisions">Oldest first.</param>
 internal sealed record HistoryAgesFrame(RevisionAge Compaction, IReadOnlyList<RevisionAge> Revisions) : PeerFrame;
 
-/// <summary>Whether the sender's quota is reached. Only for peers from <see cref="PeerProtocol.AnnouncesQuota"/> on.</summary>
+/// <summary>Whether the sender's quota is reached.</summary>
 internal sealed record QuotaFrame(bool IsReached) : PeerFrame;
 
-/// <summary>A status report, or the request for one. Only for peers from <see cref="PeerProtocol.ExchangesReports"/> on.</summary>
+/// <summary>A status report, or the request for one.</summary>
 /// <param name="IsForRoot">The report may contain paths and the names of clients.</param>
 /// <param name="Json">Null in a request.</param>
 internal sealed record ReportFrame(bool IsForRoot, ReadOnlyMemory<byte>? Json) : PeerFrame
@@ -111,7 +110,7 @@ internal sealed record ReportFrame(bool IsForRoot, ReadOnlyMemory<byte>? Json) :
     public const int JsonBytesMax = 1024 * 1024;
 }
 
-/// <summary>What a member has measured recently. Only for peers from <see cref="PeerProtocol.ReportsLatency"/> on.</summary>
+/// <summary>What a member has measured recently.</summary>
 /// <param name="PauseMillis">How long work waits because the process does not run.</param>
 /// <param name="QueueMillis">How long work waits for the thread pool and the loop.</param>
 /// <param name="SyncMillis">How long a write to the log takes; null if there were too few.</param>

@@ -111,7 +111,7 @@ internal sealed class SocketNetwork(IPeerTls? tls = null, string pathPrefix = ""
 
     private (PeerStream Stream, byte[] Behind) Open(string address)
     {
-        // Cleartext comes first: a TLS listener refuses it at once, whereas a cleartext listener of 0.3.0 lets a TLS handshake time out.
+        // Cleartext comes first, because a TLS listener refuses it at once.
         try
         {
             if (tls is not null && (tls.AllowsCleartext || AllowsCleartext?.Invoke(address) == true))

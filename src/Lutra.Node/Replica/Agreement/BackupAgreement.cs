@@ -163,7 +163,7 @@ internal sealed class BackupAgreement : IDisposable
 
         foreach (var member in raft.Configuration.Members)
         {
-            if (member.Node is { } peer && sent.GetValueOrDefault(peer) != own && Agrees(peer) == true && context.Peers.Send(peer, own))
+            if (member.Node is { } peer && sent.GetValueOrDefault(peer) != own && IsConnected(peer) && context.Peers.Send(peer, own))
                 sent[peer] = own;
         }
     }
@@ -180,25 +180,22 @@ internal sealed class BackupAgreement : IDisposable
     private BackupRole RoleOf(BackupFrame own)
     {
         List<BackupMember> members = [new(raft.Id, raft.Leader == raft.Id, Settings!, own.Activity)];
-        var (unknown, older, hasHeardAll) = (0, 0, true);
+        var (unknown, hasHeardAll) = (0, true);
         foreach (var voter in raft.Configuration.Voters.Where(voter => voter != raft.Id))
         {
-            if (Agrees(voter) == false)
-                older++;
-            else if (!received.TryGetValue(voter, out var frame))
-                (unknown, hasHeardAll) = (unknown + 1, hasHeardAll && Agrees(voter) is null);
+            if (!received.TryGetValue(voter, out var frame))
+                (unknown, hasHeardAll) = (unknown + 1, hasHeardAll && !IsConnected(voter));
             else if (frame.Settings is { } settings)
                 members.Add(new BackupMember(voter, raft.Leader == voter, settings, frame.Activity));
         }
 
-        // A leader of an earlier release writes the backup, whatever the others do.
+        // A leader that has said nothing yet may be writing.
         var mayWrite = raft.Leader is { } leader
             && (leader == raft.Id || (received.ContainsKey(leader) && raft.Configuration.IsVoter(raft.Id)));
-        return BackupRole.Of(members, unknown, older, State?.Target, mayWrite ? raft.Term.Value : null, hasHeardAll);
+        return BackupRole.Of(members, unknown, State?.Target, mayWrite ? raft.Term.Value : null, hasHeardAll);
     }
 
-    /// <summary>Null if the peer is not connected.</summary>
-    private bool? Agrees(NodeId peer) => context.Peers.HelloOf(peer) is { } hello ? hello.ProtocolMax >= PeerProtocol.AgreesOnBackup : null;
+    private bool IsConnected(NodeId peer) => context.Peers.HelloOf(peer) is not null;
 
     private sealed record Findings(bool IsBroken, ImmutableArray<ulong> Damage);
 }

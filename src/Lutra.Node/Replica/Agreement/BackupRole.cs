@@ -30,16 +30,14 @@ internal sealed record BackupRole
     /// <summary>The role of the first of the members.</summary>
     /// <param name="members">This node, and the connected voters that have a backup.</param>
     /// <param name="unknown">The voters that may have a backup, but have not said which.</param>
-    /// <param name="older">The connected voters of an earlier release, which do not say whether they have one.</param>
     /// <param name="established">Where the cluster last had a restorable backup.</param>
     /// <param name="term">Null if nobody may write.</param>
     /// <param name="hasHeardAll">No connected voter is among the unknown ones.</param>
-    public static BackupRole Of(
-        IReadOnlyList<BackupMember> members, int unknown, int older, BackupTarget? established, ulong? term, bool hasHeardAll)
+    public static BackupRole Of(IReadOnlyList<BackupMember> members, int unknown, BackupTarget? established, ulong? term, bool hasHeardAll)
     {
         var own = members[0];
-        var target = OfMajority(member => member.Settings.Target, unknown) ?? established;
-        var retention = OfMajority(member => member.Settings.RetentionMillis, unknown + older);
+        var target = OfMajority(member => member.Settings.Target) ?? established;
+        var retention = OfMajority(member => member.Settings.RetentionMillis);
         var isEncrypted = target is { } chosen ? chosen.KeyId is not null : members.Any(member => member.Settings.Target.KeyId is not null);
 
         // The earlier backup goes on until the new one is restorable.
@@ -75,9 +73,9 @@ internal sealed record BackupRole
                 .Any(other => other.Settings.Target == own.Settings.Target && other.Has(BackupActivity.Broken)),
         };
 
-        T? OfMajority<T>(Func<BackupMember, T> setting, int silent)
+        T? OfMajority<T>(Func<BackupMember, T> setting)
             where T : struct =>
-            members.GroupBy(setting).FirstOrDefault(same => 2 * same.Count() > members.Count + silent)?.Key;
+            members.GroupBy(setting).FirstOrDefault(same => 2 * same.Count() > members.Count + unknown)?.Key;
     }
 }
 

@@ -101,7 +101,7 @@ internal sealed class DataComparison(
             hashes[raft.Id] = own.Hash;
             foreach (var member in raft.Configuration.Members)
             {
-                if (member.Node is { } node && node != raft.Id && !silent.Contains(node) && peers.HelloOf(node) is { ProtocolMax: >= PeerProtocol.ComparesData }
+                if (member.Node is { } node && node != raft.Id && !silent.Contains(node) && peers.HelloOf(node) is not null
                     && peers.Send(node, new HashWantedFrame(number, own.Piece)))
                     waitingFor.Add(node);
             }

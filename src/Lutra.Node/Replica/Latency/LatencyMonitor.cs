@@ -55,7 +55,7 @@ internal sealed class LatencyMonitor(ReplicaContext context, RaftNode raft, Paus
         Receive(raft.Id, own);
         foreach (var member in raft.Configuration.Members)
         {
-            if (member.Node is { } node && context.Peers.HelloOf(node) is { ProtocolMax: >= PeerProtocol.ReportsLatency })
+            if (member.Node is { } node && context.Peers.HelloOf(node) is not null)
                 context.Peers.Send(node, own);
         }
 

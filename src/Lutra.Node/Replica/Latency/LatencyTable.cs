@@ -5,7 +5,7 @@ using Lutra.Raft;
 namespace Lutra.Node.Replica.Latency;
 
 /// <summary>Compares the latest measurements of the members. A pure function of its arguments.</summary>
-/// <param name="reports">Members that are silent, or of a release before 0.5.0, have none.</param>
+/// <param name="reports">Silent members have none.</param>
 internal sealed class LatencyTable(IReadOnlySet<NodeId> voters, IReadOnlyDictionary<NodeId, LatencyFrame> reports)
 {
     /// <summary>Smaller differences are normal between zones and on busy machines, whatever their ratio.</summary>

@@ -22,7 +22,6 @@ internal sealed class IdentityGuard
     private readonly LutraNodeOptions options;
     private readonly ClusterMembers members;
     private readonly Witness witness;
-    private readonly OlderReleaseCheck olderReleases;
     private readonly RecentRefusals refusals;
     private RaftNode? raft;
     private Readmission? readmission;
@@ -36,7 +35,6 @@ internal sealed class IdentityGuard
         (this.context, this.options, this.members) = (context, options, members);
         var file = new EvidenceFile(context.Files, identity.Node, context.Scheduler, Warn);
         witness = new Witness(identity, run, members, file, onLoop);
-        olderReleases = new OlderReleaseCheck(members);
         Newer = new NewerCopy(options);
         refusals = new RecentRefusals(members, options.Names);
         if (witness.Own.IsClone && !options.AcceptOlderCopy)
@@ -113,15 +111,14 @@ internal sealed class IdentityGuard
         if (witness.IsAccusedWhileServing(hello))
             return Dispute(hello);
         witness.Check(hello.Evidence, hello.Cluster);
-        return Withdrawal ?? PeerValidator.Validate(hello, members)
-            ?? olderReleases.Validate(hello, witness.EvidenceOf(hello.Node), raft);
+        return Withdrawal ?? PeerValidator.Validate(hello, members);
     }
 
     public void HelloReceived(Hello hello)
     {
         refusals.Accepted(hello);
         if (hello.Cluster == members.Cluster)
-            witness.Met(hello);
+            witness.Merge(hello.Evidence);
     }
 
     public void Receive(EvidenceFrame frame)
@@ -145,7 +142,6 @@ internal sealed class IdentityGuard
 
     public void Lost(NodeId peer)
     {
-        olderReleases.Note(peer, raft);
         if (members.IsMember(peer))
             witness.Hasten();
     }

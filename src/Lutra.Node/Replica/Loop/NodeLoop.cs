@@ -258,8 +258,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
     IReadOnlyList<MemberEvidence> IPeerEvents.Evidence => formation.Guard.Evidence;
 
     PeerRefusal? IPeerEvents.Validate(Hello hello) =>
-        (FeatureLevels.Validate(hello, Replica?.Keyspace.FeatureLevel ?? 0)
-            ?? MemberAttributes.Validate(hello, formation.Members.Current)) is { } tooOld
+        FeatureLevels.Validate(hello, Replica?.Keyspace.FeatureLevel ?? 0) is { } tooOld
             ? new PeerRefusal(RefusalCause.Other, tooOld)
             : formation.Guard.Validate(hello);
 

@@ -66,7 +66,7 @@ internal sealed class HistoryAges : IDisposable
 
     public void SendTo(NodeId peer)
     {
-        if (context.Peers.HelloOf(peer) is { ProtocolMax: >= PeerProtocol.SharesHistoryAges } && ToFrame() is { } ages)
+        if (context.Peers.HelloOf(peer) is not null && ToFrame() is { } ages)
             context.Peers.Send(peer, ages);
     }
 

@@ -169,8 +169,7 @@ internal sealed class SpaceMonitor(
         {
             if (member.Node is not { } peer || peer == raft.Id || (announced.TryGetValue(peer, out var was) && was == now))
                 continue;
-            var readsQuota = peers.HelloOf(peer) is { ProtocolMax: >= PeerProtocol.AnnouncesQuota };
-            if (peers.Send(peer, new RoomFrame(now.HasRoom)) && (!readsQuota || peers.Send(peer, new QuotaFrame(now.IsAtQuota))))
+            if (peers.Send(peer, new RoomFrame(now.HasRoom)) && peers.Send(peer, new QuotaFrame(now.IsAtQuota)))
                 announced[peer] = now;
         }
     }

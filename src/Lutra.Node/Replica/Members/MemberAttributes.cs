@@ -7,26 +7,20 @@ namespace Lutra.Node.Replica.Members;
 /// <summary>Keeps the <see cref="MemberUrls"/> of members in step with what their nodes announce. Has no side effects.</summary>
 internal static class MemberAttributes
 {
-    /// <summary>The members to propose for <paramref name="target"/>. They have no attributes while those cannot be stored.</summary>
+    /// <summary>The members to propose for <paramref name="target"/>. Attributes are first recorded when all are connected.</summary>
     /// <param name="helloOf">The hello of this node or a connected one; null for other nodes.</param>
     public static Member[] Complete(Configuration current, IEnumerable<Member> target, Func<NodeId, Hello?> helloOf)
     {
         Member[] members = [.. target.Select(member => member with { Attributes = AttributesOf(member, HelloOf(member)) })];
-        var isReadable = current.Members.Any(member => member.Attributes.Length > 0)
-            || (members.All(member => HelloOf(member) is { ProtocolMax: >= PeerProtocol.StoresUrls })
+        var isRecorded = current.Members.Any(member => member.Attributes.Length > 0)
+            || (members.All(member => HelloOf(member) is not null)
                 && members.Any(member => MemberUrls.Announced(member.Attributes) is not null));
-        return isReadable && MemberUrls.FitTogether(members.Select(member => member.Attributes))
+        return isRecorded && MemberUrls.FitTogether(members.Select(member => member.Attributes))
             ? members
             : [.. members.Select(member => member with { Attributes = "" })];
 
         Hello? HelloOf(Member member) => member.Node is { } node ? helloOf(node) : null;
     }
-
-    /// <summary>The reason to refuse a node that cannot read the configuration, or null.</summary>
-    public static string? Validate(Hello hello, Configuration current) =>
-        hello.ProtocolMax < PeerProtocol.StoresUrls && current.Members.Any(member => member.Attributes.Length > 0)
-            ? $"The cluster has recorded the URLs of its members, which node {hello.Label} cannot read: start it with Lutra 0.4.0 or later."
-            : null;
 
     private static string AttributesOf(Member member, Hello? hello)
     {

@@ -103,8 +103,6 @@ internal sealed class MemberRequests(RaftNode raft, MemberChanges changes, PeerC
         (request.Number, request.AskedMillis, request.AskedOf) = (number, clock.NowMillis, leader);
         if (leader == raft.Id)
             changes.Submit(request.Asked, isRepeated, answer => Answered(number, answer));
-        else if (request.Asked is ChangeWithUrls withUrls && peers.HelloOf(leader)?.ProtocolMax < PeerProtocol.StoresUrls)
-            peers.Send(leader, new MemberChangeFrame(number, isRepeated, withUrls.Change));
         else
             peers.Send(leader, new MemberChangeFrame(number, isRepeated, request.Asked));
     }

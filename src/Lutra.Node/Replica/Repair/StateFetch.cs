@@ -90,7 +90,7 @@ internal sealed class StateFetch : IDisposable
     private void AskNext(long nowMillis)
     {
         var able = peers.Status.Select(peer => peer.Node)
-            .Where(node => !needs.NotFrom.Contains(node) && peers.HelloOf(node) is { HasBegun: true, ProtocolMax: >= PeerProtocol.GivesState }).ToArray();
+            .Where(node => !needs.NotFrom.Contains(node) && peers.HelloOf(node) is { HasBegun: true }).ToArray();
         if (able.Length == 0)
         {
             giver = null;

@@ -31,7 +31,7 @@ internal sealed class LogReplication : IDisposable
         (log, commits, peers, this.events) = (storage.Log, storage.Commits, context.Peers, events);
         Raft = new RaftNode(context.Identity.Node, options.Tuning.RaftOf(options), storage.Recovered, node.Random)
         {
-            SupportsOffers = peer => peers.HelloOf(peer) is { ProtocolMax: >= PeerProtocol.SupportsOffers },
+            SupportsOffers = peer => peers.HelloOf(peer) is not null,
         };
         Raft.CommittedElsewhere(storage.KnownCommitted);
         logReader = new LogReader(log, node.Scheduler, (follower, first, entries) => context.OnLoop(() => Raft.EntriesFetched(follower, first, entries)));

@@ -34,9 +34,8 @@ internal sealed class MemberLags(RaftNode raft, PeerConnections peers, LutraNode
     /// <summary>How long an expensive entry keeps the next one waiting after this node has applied it.</summary>
     public static TimeSpan HoldFor(TimeSpan applyDelay) => applyDelay < HoldMax ? applyDelay : HoldMax;
 
-    /// <summary>Also true for a connected member of an earlier release, which does not report.</summary>
     public bool MayHaveAppliedBeyond(NodeId node, LogIndex index) =>
-        peers.HelloOf(node) is { ProtocolMax: < PeerProtocol.ReportsLag } || reports.Exists(report => report.Node == node && report.Lag.Applied > index);
+        reports.Exists(report => report.Node == node && report.Lag.Applied > index);
 
     public void Receive(NodeId from, LagFrame lag, long nowMillis)
     {
@@ -58,7 +57,7 @@ internal sealed class MemberLags(RaftNode raft, PeerConnections peers, LutraNode
         foreach (var member in raft.Configuration.Members)
         {
             if (member.Node is { } node && (concernsAll || node == raft.Leader)
-                && peers.HelloOf(node) is { ProtocolMax: >= PeerProtocol.ReportsLag } && peers.Send(node, own))
+                && peers.HelloOf(node) is not null && peers.Send(node, own))
                 sent = (raft.Term, nowMillis, own);
         }
     }

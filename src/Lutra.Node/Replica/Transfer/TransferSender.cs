@@ -122,8 +122,7 @@ internal sealed class TransferSender(
         if (!transfer.Window.HasStarted && transfer == To(from))
             attempts[from] = AttemptsOf(from) + 1;
         silentSince.Remove(from);
-        var windowChunks = peers.HelloOf(from) is { ProtocolMax: >= PeerProtocol.PipelinesTransfers } ? WindowChunks : ChunksPerRequest;
-        transfer.Window.Acknowledge(wanted.File, wanted.OffsetBytes, windowChunks, peers.QueuedChunkBytes(from) > 0, peers.DeliveredMs(from), nowMillis);
+        transfer.Window.Acknowledge(wanted.File, wanted.OffsetBytes, WindowChunks, peers.QueuedChunkBytes(from) > 0, peers.DeliveredMs(from), nowMillis);
         Schedule(transfer);
         events.Wake(this);
     }

@@ -104,12 +104,9 @@ internal static class BackupCheck
 
     private static Finding? OfNewGaps(MemberReport best)
     {
-        if (best is not { BackupNewGapFrom: { } from, BackupNewGapTo: { } to })
+        if (best is not { BackupNewGaps: > 0 and var count, BackupLongestNewGaps: { } gaps })
             return null;
 
-        // Releases before 0.9.0 report only the newest gap.
-        var gaps = best.BackupLongestNewGaps ?? [new ReportedGap(from, to)];
-        var count = best.BackupNewGaps ?? 1;
         var periods = count == 1 ? "the period" : count == gaps.Length ? $"{count} periods:" : $"{count} periods. The longest are";
         var list = string.Join("; ", gaps.Select(gap => $"from {Figures.Time(gap.From)} to {Figures.Time(gap.To)}"));
         return new Finding(
@@ -177,11 +174,9 @@ internal static class BackupCheck
         var backupTo = cluster.Names[OptionTable.BackupTo];
         if (cluster.Reports.Where(node => !HasBackup(node)).ToArray() is { Length: > 0 } without)
         {
-            var isOld = without.Any(node => Version.TryParse(node.Version, out var version) && version < new Version(0, 3));
             yield return new Finding(
                 "backup_not_configured", null, FindingLevel.Warning, $"Continuous backup is not configured on {Nodes(without)}.",
-                "The backup depends on the other nodes, and pauses while such a node leads with a version before 0.4.0. "
-                + $"{(isOld ? "Upgrade, and set" : "Set")} the same {backupTo} on all nodes.");
+                $"The backup depends on the other nodes. Set the same {backupTo} on all nodes.");
         }
 
         MemberReport[] differing = [.. backups.Where(node => node.BackupSettingsDiffer == true)];
@@ -229,13 +224,9 @@ internal static class BackupCheck
             + "Mount the same directory on all nodes, or give them the same S3 endpoint.");
     }
 
-    /// <summary>
-    /// The writer's report, which alone has gaps and verifications; otherwise the one with the most recent backup. Before 0.4.0 the writer
-    /// is the leader.
-    /// </summary>
+    /// <summary>The writer's report, which alone has gaps and verifications; otherwise the one with the most recent backup.</summary>
     private static MemberReport? Best(ClusterView cluster) => cluster.Reports.Where(HasBackup).MinBy(node => (
-        node.BackupWriter != true, node.BackupSettingsDiffer == true, node.BackupWriter != true && node.Name != cluster.Own.Leader,
-        node.BackupRestorable != true, node.BackupAge));
+        node.BackupWriter != true, node.BackupSettingsDiffer == true, node.BackupRestorable != true, node.BackupAge));
 
     private static bool HasBackup(MemberReport node) => node.BackupId is not null;
 

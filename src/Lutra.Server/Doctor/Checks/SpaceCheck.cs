@@ -10,7 +10,6 @@ namespace Lutra.Server.Doctor.Checks;
 internal static class SpaceCheck
 {
     private const long DiskFreeMin = 1L << 30;
-    private const long HistoryMin = 256L << 20;
     private const long KeptRevisionsMax = 1000;
 
     private static readonly TimeSpan FullSoon = TimeSpan.FromDays(1);
@@ -21,10 +20,6 @@ internal static class SpaceCheck
         {
             if (OfDisk(cluster, node) is { } disk)
                 yield return disk with { Over = $"The disk of node {node.Name} has free space again." };
-
-            // Since 0.3.0 a node reports its history among its limits.
-            if (node.Capacity is null && node.HistoryBytes >= Math.Max(HistoryMin, (node.StoreBytes ?? 0) / 2))
-                yield return OfHistory(cluster, node);
         }
 
         // The quota of the leader decides. Followers may still have on disk what was compacted.
@@ -65,16 +60,6 @@ internal static class SpaceCheck
             $"{Figures.Size(free)} are free; the estimate is based on growth in the last few minutes.");
     }
 
-    private static Finding OfHistory(ClusterView cluster, MemberReport node) => new(
-        "history_size", node.Name, FindingLevel.Warning,
-        $"Old versions of keys take {Figures.Size(node.HistoryBytes ?? 0)} of the {Figures.Size(node.StoreBytes ?? 0)} "
-        + $"on node {node.Name}.",
-        $"They are kept until compaction. Use {cluster.Names[OptionTable.AutoCompactionRetention]}, or compact now:",
-        CompactMostOf(node))
-    {
-        Over = $"Old versions of keys no longer take most of the store on node {node.Name}.",
-    };
-
     private static Finding OfQuota(ClusterView cluster, MemberReport leader)
     {
         var text = $"The store on node {leader.Name} uses {Figures.Size(leader.StoreBytes ?? 0)}, "
@@ -93,8 +78,7 @@ internal static class SpaceCheck
     private static string CompactMostOf(MemberReport node) =>
         $"lutra compact --keep {Math.Clamp((node.Revision - node.CompactRevision) / 10, 0, KeptRevisionsMax)}";
 
-    // Releases before 0.4.0 have one flag for the disk and the quota.
-    private static bool IsDiskFull(MemberReport node) => node.DiskFull ?? (node.OutOfSpace && !IsQuotaReached(node));
+    private static bool IsDiskFull(MemberReport node) => node.DiskFull == true;
 
     private static bool IsQuotaReached(MemberReport node) => node.QuotaReached || (node.Quota > 0 && node.StoreBytes >= node.Quota);
 

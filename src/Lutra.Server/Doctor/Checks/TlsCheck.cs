@@ -56,14 +56,8 @@ internal static class TlsCheck
     }
 
     /// <summary>Each certificate once, even if it serves both clients and peers.</summary>
-    public static IEnumerable<ReportedCertificate> CertificatesOf(MemberReport node)
-    {
-        if (node.Certificates is { } all)
-            return all.OrderBy(one => one.ForPeers).DistinctBy(one => (one.Kind, one.Subject, one.End, one.File, one.Revoked));
-
-        // Releases before 0.4.0 report only this one.
-        return node.CertificateEnd is { } end ? [new ReportedCertificate(ForPeers: false, "own", "", default, end)] : [];
-    }
+    public static IEnumerable<ReportedCertificate> CertificatesOf(MemberReport node) =>
+        (node.Certificates ?? []).OrderBy(one => one.ForPeers).DistinctBy(one => (one.Kind, one.Subject, one.End, one.File, one.Revoked));
 
     /// <summary>Such as "The peer certificate of node 2".</summary>
     public static string NameOf(MemberReport node, ReportedCertificate certificate) => certificate.Kind switch

@@ -60,5 +60,5 @@ internal static class Directories
     public static Witness WitnessOf(EvidenceFile file) => new(OwnIdentity, run: 60, KnownMembers(), file, onLoop: action => action());
 
     public static Hello HelloOf(ulong node) =>
-        Subject.HelloOf(node, FormationStage.Begun) with { ProtocolMax = PeerProtocol.Max, Cluster = Founding.Cluster };
+        Subject.HelloOf(node, FormationStage.Begun) with { Cluster = Founding.Cluster };
 }

@@ -117,20 +117,6 @@ public sealed class WitnessTests
         Assert.Empty(witness.Evidence);
     }
 
-    [Theory]
-    [InlineData(6, 61, 10, null)]
-    [InlineData(5, 50, 0, null)]
-    [InlineData(4, 61, 10, "its boot count is 4")]
-    [InlineData(5, 61, 10, "already used by another process")]
-    [InlineData(6, 61, 9, "its log ends at entry 9")]
-    public void D11_a_member_of_an_older_release_is_refused_for_any_one_fact(ulong boots, ulong run, ulong last, string? why)
-    {
-        var hello = HelloOf(2) with { ProtocolMax = 3, Boots = boots, Run = run, Opened = new(new Term(5), new LogIndex(last)) };
-        var refusal = new OlderReleaseCheck(KnownMembers()).Validate(hello, Known(2, new(5, 50), committed: 10), raft);
-        Assert.Equal(why is not null, refusal is not null);
-        Assert.Contains(why ?? "", refusal?.Text ?? "", StringComparison.Ordinal);
-    }
-
     private void OpenLog(Witness of) => of.LogOpened(raft, termOnDisk: () => new Term(5));
 
     private void HearLeader(ulong commit) => raft.Receive(new Heartbeat(new NodeId(2), Self, new Term(5), new LogIndex(commit), Round: 0));

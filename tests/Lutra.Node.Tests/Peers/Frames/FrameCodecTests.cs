@@ -93,15 +93,6 @@ public sealed class FrameCodecTests
     }
 
     [Fact]
-    public void A_hello_without_a_feature_level_comes_from_release_0_1_0_which_reads_level_3()
-    {
-        var writer = new ByteWriter();
-        HelloCodec.Write(writer, new FrameSamples(new Random(1)).Hello() with { ProtocolMax = 1, FeatureLevel = 9 });
-        var old = writer.Written[(FrameHeader.SizeBytes + 1)..^1].ToArray();
-        Assert.Equal(3u, HelloCodec.ReadHello(new ByteReader(old), out _, out _)!.FeatureLevel);
-    }
-
-    [Fact]
     public void Every_beginning_of_a_frame_is_refused() => Seeded.ForAll(Cases, random =>
     {
         foreach (var frame in new FrameSamples(random).All())

@@ -5,7 +5,7 @@ namespace Lutra.Cli.Commands.Programs.Rollouts;
 /// <param name="Revision">The revision at which the program's settings were read.</param>
 /// <param name="Answers">The revision of the newest request for reports that the replica knew when it last read the settings.</param>
 /// <param name="Serving">Whether the program is ready, with whichever settings it has.</param>
-/// <param name="Steady">See <see cref="ProgramRun.IsSteady"/>. Replicas of 0.6.0 do not report it.</param>
+/// <param name="Steady">See <see cref="ProgramRun.IsSteady"/>.</param>
 internal sealed record ReplicaReport(string Name, string State, long Revision, long Answers, bool Serving = false, bool? Steady = null)
 {
     public const string Starting = "starting";

@@ -42,8 +42,7 @@ internal sealed class RolloutStatusCommand : ClientCommand
             throw JobCommand.Usage("--replicas must be at least 1.");
         try
         {
-            var pace = parsed.GetValue(steady) ? new SteadyWait(TimeProvider.System) : null;
-            var progress = await WaitAsync(store, expected, pace, limit, cancellationToken);
+            var progress = await WaitAsync(store, expected, parsed.GetValue(steady), limit, cancellationToken);
             Show(progress, writer);
             await ExplainAsync(progress, store, cancellationToken);
             return progress.Code;
@@ -55,7 +54,7 @@ internal sealed class RolloutStatusCommand : ClientCommand
     }
 
     private static async Task<RolloutProgress> WaitAsync(
-        RolloutStore store, int? expected, SteadyWait? pace, TimeSpan? limit, CancellationToken cancellationToken)
+        RolloutStore store, int? expected, bool awaitsSteady, TimeSpan? limit, CancellationToken cancellationToken)
     {
         var deadline = new RolloutDeadline(limit, TimeProvider.System);
         long? request = null;
@@ -100,7 +99,7 @@ internal sealed class RolloutStatusCommand : ClientCommand
             var reports = (await store.ReadReplicasAsync(exceptKey: null, cancellationToken)).ConvertAll(
                 report => report.Answers >= request || !report.IsSettled() ? report : report with { State = Unconfirmed });
             var state = await store.ReadAsync(cancellationToken);
-            return new RolloutProgress(reports, state, expected) { Unsteady = pace?.FindUnsteady(reports) };
+            return new RolloutProgress(reports, state, expected) { Unsteady = awaitsSteady ? reports.Find(report => report.Steady != true) : null };
         }
     }
 
