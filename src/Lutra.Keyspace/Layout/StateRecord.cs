@@ -1,6 +1,4 @@
-using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
-using Lutra.Storage.Tables;
 using Lutra.Storage.Tables.Reading;
 
 namespace Lutra.Keyspace.Layout;
@@ -20,15 +18,6 @@ internal readonly record struct StateRecord(
 {
     public static readonly StateRecord Initial =
         new(Revision: 1, Floor: -1, FeatureLevel: 0, TimeMillis: 0, IdempotencyNumber: 0, Leases: 0, Keys: 0);
-
-    /// <summary>The newest format that every member reads.</summary>
-    public TableFormat TableFormat => FeatureLevel switch
-    {
-        >= KeyspaceLimits.BlobHeadsFeatureLevel => TableFormat.Version5,
-        >= KeyspaceLimits.BlobsFeatureLevel => TableFormat.Version4,
-        >= KeyspaceLimits.CompressionFeatureLevel => TableFormat.Version3,
-        _ => TableFormat.Version2,
-    };
 
     /// <summary>The state was restored, and its revision jumps ahead when its new cluster is created.</summary>
     public bool AwaitsJump { get; init; }

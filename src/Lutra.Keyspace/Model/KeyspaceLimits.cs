@@ -32,9 +32,6 @@ internal static class KeyspaceLimits
     /// <summary>From this level on values above 64 KiB may be compressed too.</summary>
     internal const uint LongCompressionFeatureLevel = 5;
 
-    /// <summary>From this level on tables have format 4, and large values are in blob tables.</summary>
-    internal const uint BlobsFeatureLevel = 5;
-
     /// <summary>From this level on commands may exceed <see cref="CommandBytesMax"/> and <see cref="OperationsMax"/>.</summary>
     internal const uint LargeRequestsFeatureLevel = 5;
 
@@ -43,9 +40,6 @@ internal static class KeyspaceLimits
 
     /// <summary>From this level on, a forced takeover keeps revisions within 14 digits.</summary>
     internal const uint ShortRevisionsFeatureLevel = 6;
-
-    /// <summary>From this level on, the reference to a blob has the metadata of its key.</summary>
-    internal const uint BlobHeadsFeatureLevel = 6;
 
     /// <summary>From this level on there are issuers, external callers, and commands that replace many accounts.</summary>
     internal const uint IssuersFeatureLevel = 6;

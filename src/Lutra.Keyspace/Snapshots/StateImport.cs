@@ -59,7 +59,6 @@ internal static class StateImport
             revision = state.Revision + revisionJump;
             var bytes = new ByteWriter();
             (state with { Revision = revision, Floor = revision, AwaitsJump = jump is null }).Write(bytes);
-            tables.Format = state.TableFormat;
             tables.Add(TableKeys.State, StateVersion(position.Index.Value, jump is null), bytes.Written);
         }
         tables.Finish(position);

@@ -367,7 +367,7 @@ internal sealed class KeyspaceStore : IDisposable
         stateBytes.Clear();
         state.Write(stateBytes);
         tables.Put(TableKeys.State, applied.Index.Value, stateBytes.Written);
-        (stateInTables, tables.Format) = (state, state.TableFormat);
+        stateInTables = state;
     }
 
     private PublishedState Load()
@@ -375,7 +375,6 @@ internal sealed class KeyspaceStore : IDisposable
         using var view = Pin();
         applied = view.Applied;
         state = stateInTables = view.State;
-        tables.Format = state.TableFormat;
         configuration = view.ConfigurationAt(applied.Index);
         applier.Begin(view);
         held.Published(state, tables.FinishedInstallationSteps);

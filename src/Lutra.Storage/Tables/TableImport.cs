@@ -24,19 +24,16 @@ internal sealed class TableImport : IDisposable
     {
         this.files = files;
         entries = new ImportedRun(
-            files, options, () => nextNumber++, keys => new TableWriter(options.BlockBytes, Math.Min(keys, keyCountMax), Format));
+            files, options, () => nextNumber++, keys => new TableWriter(options.BlockBytes, Math.Min(keys, keyCountMax)));
         blobs = new ImportedRun(files, options, () => nextNumber++, _ => TableWriter.ForBlobs(options.BlockBytes));
-        separation = rule is null ? null : new BlobSeparation(BlobGroup, options.InlineValueBytesMax, rule, TableFormat.Version5);
+        separation = rule is null ? null : new BlobSeparation(BlobGroup, options.InlineValueBytesMax, rule);
     }
-
-    /// <summary>Set it before the first entry.</summary>
-    public TableFormat Format { get; set; } = TableFormat.Version2;
 
     /// <param name="keyCountMax">At least the number of distinct keys.</param>
     /// <exception cref="DiskException">The folder has tables already, or the disk failed.</exception>
     public static TableImport Begin(IFiles files, long keyCountMax) => Begin(files, keyCountMax, new TableOptions(), rule: null);
 
-    /// <param name="rule">Says which values may become blobs, from format 5 on; null: none.</param>
+    /// <param name="rule">Says which values may become blobs; null: none.</param>
     internal static TableImport Begin(IFiles files, long keyCountMax, TableOptions options, IMergeRule? rule)
     {
         ArgumentNullException.ThrowIfNull(files);
@@ -52,7 +49,7 @@ internal sealed class TableImport : IDisposable
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(key.Length, TableStore.KeyBytesMax);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(value.Length, TableStore.ValueBytesMax);
-        if (Format >= TableFormat.Version5 && separation is not null && separation.IsBlob(key, value))
+        if (separation is not null && separation.IsBlob(key, value))
             AddBlob(key, version, value);
         else
             entries.Append(key, version, value);

@@ -100,13 +100,6 @@ internal sealed class TableStore : IDisposable
     /// <summary>The log position that the tables on disk contain; a restart replays the log after it.</summary>
     public LogPosition Durable => current.Latest.TableVersion.Durable;
 
-    /// <summary>The format of the tables that are begun from now on. Raise it only once every member reads it.</summary>
-    public TableFormat Format
-    {
-        get => current.Format;
-        set => current.Format = value;
-    }
-
     /// <summary>The log position that readers see.</summary>
     public LogPosition Applied => current.Latest.Applied;
 

@@ -1,6 +1,5 @@
 using Lutra.Storage.Checksums;
 using Lutra.Storage.Files;
-using Lutra.Storage.Tables;
 using Lutra.Storage.Tables.Blobs;
 using Lutra.Storage.Tables.Format;
 using Lutra.Storage.Tables.Manifests;
@@ -20,15 +19,16 @@ internal sealed class TableTarget : FuzzTarget
     public override byte[] Example(Random random)
     {
         var count = random.Next(1, 60);
-        var (blockBytes, format) = (random.Next(64, 600), (TableFormat)random.Next(2, 5));
-        var hasBlobs = format >= TableFormat.Version4 && random.Next(2) == 0;
-        var writer = hasBlobs ? TableWriter.ForBlobs(blockBytes) : new TableWriter(blockBytes, count, format);
+        var blockBytes = random.Next(64, 600);
+        var hasBlobs = random.Next(4) == 0;
+        var writer = hasBlobs ? TableWriter.ForBlobs(blockBytes) : new TableWriter(blockBytes, count);
         for (var number = 0; number < count; number++)
         {
             byte[] key = [.. new byte[hasBlobs ? BlobReference.GroupBytes : 0], 1, (byte)number, (byte)random.Next(3)];
-            var isReference = format >= TableFormat.Version4 && !hasBlobs && random.Next(2) == 0;
+            var isReference = !hasBlobs && random.Next(2) == 0;
             var valueBytes = random.Next(30) == 0 ? TreeWriter.SharedValueBytesMax + 1 : random.Next(hasBlobs ? 1 : 0, 40);
-            writer.Append(key, (ulong)random.Next(1, 1000), new byte[isReference ? BlobReference.SizeBytes : valueBytes], isReference);
+            var referenceBytes = random.Next(2) == 0 ? BlobReference.SizeBytes : BlobReference.ShortSizeBytes;
+            writer.Append(key, (ulong)random.Next(1, 1000), new byte[isReference ? referenceBytes : valueBytes], isReference);
         }
         writer.Finish();
         return writer.Pending.ToArray();

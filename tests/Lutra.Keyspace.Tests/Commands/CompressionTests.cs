@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Layout;
 using Lutra.Keyspace.Model;
-using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace.Tests;
 
@@ -112,20 +111,6 @@ public sealed class CompressionTests
         Assert.True(EncodedValue.TryCompress(zeros, buffer, out var sizeBytes));
         Assert.True(EncodedValue.Compressed(buffer.AsMemory(0, sizeBytes)).Decode().Span.SequenceEqual(zeros));
         Assert.Throws<FormatException>(() => EncodedValue.Compressed(buffer.AsMemory(0, sizeBytes / 2)));
-    }
-
-    [Fact]
-    public void Tables_have_format_3_from_feature_level_4_on_and_format_4_from_level_5_on()
-    {
-        using var fixture = new KeyspaceFixture();
-        Assert.Equal([2, 3, 4], ((uint[])[3, 4, 5]).Select(level =>
-        {
-            fixture.Do(new SetFeatureLevelCommand(level));
-            fixture.Flush();
-            return (int)fixture.Disk.ReadAll(fixture.Disk.Paths.Where(path => path.EndsWith(".table", StringComparison.Ordinal)).Max()!)[8];
-        }).ToArray());
-        fixture.ReopenTables();
-        Assert.Equal(TableFormat.Version4, fixture.Tables.Format);
     }
 
     [Fact]

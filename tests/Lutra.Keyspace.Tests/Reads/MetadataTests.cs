@@ -16,7 +16,7 @@ public sealed class MetadataTests
     [Fact]
     public void Lists_of_keys_and_estimates_read_no_blob()
     {
-        using var fixture = WithBlobs(KeyspaceLimits.FeatureLevel);
+        using var fixture = WithBlobs();
         DamageBlobs(fixture);
 
         foreach (var sort in (SortTarget[])[SortTarget.Key, SortTarget.ModRevision])
@@ -34,7 +34,7 @@ public sealed class MetadataTests
     [Fact]
     public void Puts_deletes_and_snapshots_read_no_old_blob()
     {
-        using var fixture = WithBlobs(KeyspaceLimits.FeatureLevel);
+        using var fixture = WithBlobs();
         DamageBlobs(fixture);
 
         fixture.Put("p/a", "new");
@@ -49,25 +49,9 @@ public sealed class MetadataTests
     }
 
     [Fact]
-    public void References_of_both_formats_are_merged_and_the_earlier_one_has_its_metadata_in_the_blob()
-    {
-        using var fixture = WithBlobs(KeyspaceLimits.BlobsFeatureLevel);
-        Assert.All(TablesOf(fixture), path => Assert.Equal(4, fixture.Disk.ReadAll(path)[8]));
-        fixture.Do(new SetFeatureLevelCommand(KeyspaceLimits.BlobHeadsFeatureLevel));
-        fixture.Put("p/d", new string('v', 20_000), Lease);
-        var before = fixture.All();
-
-        fixture.Tables.MergeAll();
-        fixture.Flush();
-
-        Assert.Equal(before, fixture.All());
-        Assert.Equal(4, fixture.Range(new RangeOperation(KeyRange.All, KeysOnly: true)).KeyValues.Count(key => key.Lease == Lease));
-    }
-
-    [Fact]
     public void A_restored_store_lists_and_deletes_keys_without_their_values()
     {
-        using var original = WithBlobs(KeyspaceLimits.FeatureLevel);
+        using var original = WithBlobs();
         using var restored = SnapshotFixture.Restore(SnapshotFixture.Save(original));
         Assert.Equal(original.All(), restored.All());
         restored.Log.AddRange(original.Log);
@@ -80,7 +64,7 @@ public sealed class MetadataTests
     [Fact]
     public void The_probe_of_an_update_skips_the_read_of_its_other_branch_unless_the_result_is_stored()
     {
-        using var fixture = WithBlobs(KeyspaceLimits.FeatureLevel);
+        using var fixture = WithBlobs();
         DamageBlobs(fixture);
         var update = new WriteCommand(new TransactionOperation([], [Text.Put("p/a", "new")], [Text.Get("p/a")]));
         using var view = fixture.Tables.Pin();
@@ -94,7 +78,7 @@ public sealed class MetadataTests
     [InlineData(1, 6000)]
     public void A_large_value_that_is_no_blob_is_not_read_either(int keyBytes, int valueBytes)
     {
-        using var fixture = WithBlobs(KeyspaceLimits.FeatureLevel);
+        using var fixture = WithBlobs();
         var key = new string('k', keyBytes);
         fixture.Put(key, new string('w', valueBytes), Lease);
         fixture.Flush();
@@ -108,10 +92,10 @@ public sealed class MetadataTests
         Assert.Equal(2, fixture.Range(Text.Get(key)).KeyValues[0].Version);
     }
 
-    private static KeyspaceFixture WithBlobs(uint level)
+    private static KeyspaceFixture WithBlobs()
     {
         var fixture = new KeyspaceFixture();
-        fixture.Do(new SetFeatureLevelCommand(level));
+        fixture.Do(new SetFeatureLevelCommand(KeyspaceLimits.FeatureLevel));
         fixture.Do(new GrantLeaseCommand(Lease, 60));
         foreach (var key in "abc")
             fixture.Put($"p/{key}", new string('v', 20_000), Lease);

@@ -25,13 +25,12 @@ public sealed class BlobTests
     }
 
     [Theory]
-    [InlineData(TableFormat.Version3, 1, 0)]
-    [InlineData(TableFormat.Version4, BlobReference.KeyBytesMax, 1)]
-    [InlineData(TableFormat.Version4, BlobReference.KeyBytesMax + 1, 0)]
-    internal void A_blob_needs_format_4_and_a_short_key(TableFormat format, int keyBytes, int blobTables)
+    [InlineData(BlobReference.KeyBytesMax, 1)]
+    [InlineData(BlobReference.KeyBytesMax + 1, 0)]
+    public void A_blob_needs_a_short_key(int keyBytes, int blobTables)
     {
         using var fixture = new TableFixture(options: Options);
-        fixture.Open().Format = format;
+        fixture.Open();
         fixture.Put(new byte[keyBytes], new byte[20_000]);
         fixture.Publish();
         fixture.FlushAll();
@@ -63,17 +62,6 @@ public sealed class BlobTests
             Assert.Equal((byte)(scan.Key[1] + scan.Version - 1), scan.Value.Span[^1]);
         Assert.Equal((tables, tables * Keys), (fixture.BlobPaths.Count, blobs));
         Assert.InRange(fixture.Disk.Reads - readsBefore, blobs, blobs * 1.25);
-    }
-
-    [Fact]
-    public void A_merge_that_begins_before_the_format_is_set_keeps_the_format_of_its_references()
-    {
-        using var fixture = WithFlushes(2);
-        fixture.Restart().Format = TableFormat.Version2;
-        fixture.Store.MergeAll();
-        fixture.Settle();
-        Assert.Equal(5, fixture.Disk.ReadAll(Assert.Single(fixture.TablePaths.Except(fixture.BlobPaths)))[8]);
-        fixture.AssertShown(new Random(1));
     }
 
     [Fact]

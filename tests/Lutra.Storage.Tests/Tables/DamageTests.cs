@@ -61,13 +61,12 @@ public sealed class DamageTests
         Assert.Throws<DamagedFileException>(() => view.TryGet([1], versionMax: 2, out _, out _));
     }
 
-    [Theory]
-    [InlineData(TableFormat.Version2, Block.SharedBytesMax)]
-    [InlineData(TableFormat.Version3, TreeWriter.SharedValueBytesMax + 1)]
-    internal void A_large_value_is_not_read_to_find_its_key(TableFormat format, int valueBytes)
+    [Fact]
+    public void A_large_value_is_not_read_to_find_its_key()
     {
+        const int valueBytes = TreeWriter.SharedValueBytesMax + 1;
         using var fixture = new TableFixture(options: new TableOptions());
-        fixture.Open().Format = format;
+        fixture.Open();
         foreach (var key in "abc"u8)
             fixture.Put([key], new byte[valueBytes]);
         fixture.Publish();

@@ -1,4 +1,3 @@
-using Lutra.Storage.Tables;
 using Lutra.Storage.Tables.Format;
 using Lutra.Storage.Tables.Manifests;
 using Lutra.Storage.Tables.Reading;
@@ -16,7 +15,7 @@ public sealed class FooterSalvageTests
         fixture.Open();
         for (var versions = 1; versions <= versionsMax; versions++)
         {
-            var writer = new TableWriter(blockBytes: 128, keys, TableFormat.Version5);
+            var writer = new TableWriter(blockBytes: 128, keys);
             for (var entry = 0; entry < keys * versions; entry++)
                 writer.Append([1, (byte)(entry / versions)], (ulong)(versions - (entry % versions)), "value"u8);
             var record = ManifestTable.From(100, writer.Finish());

@@ -5,10 +5,8 @@ namespace Lutra.Storage.Tests.Tables;
 
 public sealed class ImportedTablesTests
 {
-    [Theory]
-    [InlineData(TableFormat.Version2)]
-    [InlineData(TableFormat.Version5)]
-    internal void An_import_writes_small_tables_and_keeps_the_versions_of_a_key_together(TableFormat format)
+    [Fact]
+    public void An_import_writes_small_tables_and_keeps_the_versions_of_a_key_together()
     {
         using var fixture = new TableFixture();
         var (files, process, rule) = (fixture.Files, fixture.Process, new TableFixture.KeepEverything());
@@ -19,7 +17,6 @@ public sealed class ImportedTablesTests
         ];
         using (var import = TableImport.Begin(files, entries.Length, options, rule))
         {
-            import.Format = format;
             foreach (var (key, version, value) in entries)
                 import.Add(key, version, value);
             import.Finish(TableFixture.At(3));

@@ -15,7 +15,7 @@ internal sealed class TableFixture : IDisposable
     /// <summary>The same with merges that write many small tables.</summary>
     public static readonly TableOptions SmallTables = Small with { TableBytes = 300 };
 
-    /// <summary>The same with format 4, in which about half of the values of <see cref="Batch"/> are blobs.</summary>
+    /// <summary>The same, but about half of the values of <see cref="Batch"/> are blobs.</summary>
     public static readonly TableOptions WithBlobs = Small with { TableBytes = 2_000, InlineValueBytesMax = 30, SmallBlobTablesMax = 2 };
 
     private readonly TableOptions options;
@@ -72,8 +72,6 @@ internal sealed class TableFixture : IDisposable
     {
         var events = new TableEvents(Flushed.Add, () => RoomAgainCount++, Failures.Add, OutOfSpace.Add) { Damaged = TakesDamage ? Damages.Add : null };
         store = TableStore.Open(Files, Process, options, rule, events);
-        if (options.InlineValueBytesMax < Small.InlineValueBytesMax)
-            store.Format = TableFormat.Version5;
         Assert.True(States.ContainsKey(store.Applied), $"Nothing was published at {store.Applied}.");
         Assert.Equal(store.Durable, store.Applied);
         GoOnFrom(store.Applied);

@@ -27,9 +27,9 @@ public sealed class TableFormatTests
     }
 
     [Fact]
-    public void Format_3_marks_a_large_value_in_its_index_entry()
+    public void A_large_value_is_marked_in_its_index_entry()
     {
-        var writer = new TableWriter(Block.SharedBytesMax, keyCountMax: 2, TableFormat.Version3);
+        var writer = new TableWriter(Block.SharedBytesMax, keyCountMax: 2);
         writer.Append("a"u8, 1, new byte[2048]);
         writer.Append("b"u8, 1, new byte[2049]);
         writer.Finish();
@@ -41,10 +41,10 @@ public sealed class TableFormatTests
     }
 
     [Fact]
-    public void Format_4_has_a_reference_in_place_of_a_blob()
+    public void A_reference_stands_in_place_of_a_blob()
     {
         using var fixture = new TableFixture(options: TableFixture.WithBlobs with { InlineValueBytesMax = 5 });
-        fixture.Open().Format = TableFormat.Version4;
+        fixture.Open();
         fixture.Put("a"u8.ToArray(), "short"u8.ToArray());
         fixture.Put("b"u8.ToArray(), "longer"u8.ToArray());
         fixture.Publish();

@@ -13,7 +13,6 @@ public sealed class TableModelTests
         Seeded.ForAll(Tier.Pick(5, check: 15, full: 400), random =>
         {
             var options = OptionsOf(withBlobs, random);
-            var plainFormat = random.Next(2) == 0 ? TableFormat.Version3 : TableFormat.Version2;
             using var fixture = new TableFixture((ulong)random.Next(), options);
             fixture.Open();
             List<TableView> views = [];
@@ -46,8 +45,6 @@ public sealed class TableModelTests
                             fixture.Scheduler.RunOne();
                         break;
                     default:
-                        var raised = withBlobs ? TableFormat.Version4 : plainFormat;
-                        fixture.Store.Format = step > 20 ? raised : TableFormat.Version2;
                         fixture.Batch(random, puts: random.Next(12), valueBytesMax: random.Next(8) == 0 ? 3 * Block.SharedBytesMax : 60);
                         break;
                 }

@@ -14,7 +14,7 @@ internal readonly record struct BlobReference(ulong Group, int LengthBytes)
 
     public const int SizeBytes = HeadAt + HeadBytes;
 
-    /// <summary>In format 4, with only four bytes of the head.</summary>
+    /// <summary>As format 4 had it, with only four bytes of the head. Merges copy it as it is.</summary>
     public const int ShortSizeBytes = HeadAt + 4;
 
     public const int GroupBytes = sizeof(ulong);
@@ -24,10 +24,6 @@ internal readonly record struct BlobReference(ulong Group, int LengthBytes)
 
     private const int HeadAt = GroupBytes + sizeof(int);
 
-    public static int SizeOf(TableFormat format) => format >= TableFormat.Version5 ? SizeBytes : ShortSizeBytes;
-
-    public static int HeadBytesOf(TableFormat format) => SizeOf(format) - HeadAt;
-
     public static BlobReference Read(ReadOnlySpan<byte> source) =>
         new(BinaryPrimitives.ReadUInt64LittleEndian(source), BinaryPrimitives.ReadInt32LittleEndian(source[GroupBytes..]));
 
@@ -35,7 +31,7 @@ internal readonly record struct BlobReference(ulong Group, int LengthBytes)
     {
         BinaryPrimitives.WriteUInt64LittleEndian(target, group);
         BinaryPrimitives.WriteInt32LittleEndian(target[GroupBytes..], value.Length);
-        value[..(target.Length - HeadAt)].CopyTo(target[HeadAt..]);
+        value[..HeadBytes].CopyTo(target[HeadAt..]);
     }
 
     /// <summary>What a merge rule sees of a stored value: all of it, or the first bytes of a blob.</summary>

@@ -8,7 +8,7 @@ namespace Lutra.Storage.Tables.Blobs;
 /// Divides the entries of a memtable between a blob table and the table that refers to it. Each has an <see cref="EntryCopy"/>.
 /// </summary>
 /// <param name="valueBytesMax">A longer value becomes a blob if the rule allows it.</param>
-internal sealed class BlobSeparation(ulong group, int valueBytesMax, IMergeRule rule, TableFormat format)
+internal sealed class BlobSeparation(ulong group, int valueBytesMax, IMergeRule rule)
 {
     public int CopyBlob(TableCursor source, TableWriter writer)
     {
@@ -32,13 +32,13 @@ internal sealed class BlobSeparation(ulong group, int valueBytesMax, IMergeRule 
             writer.Append(key, source.Version, value);
             return value.Length;
         }
-        Span<byte> reference = stackalloc byte[BlobReference.SizeOf(format)];
+        Span<byte> reference = stackalloc byte[BlobReference.SizeBytes];
         BlobReference.Write(reference, group, value);
         writer.Append(key, source.Version, reference, isReference: true);
         return reference.Length;
     }
 
     public bool IsBlob(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
-        value.Length > Math.Max(valueBytesMax, BlobReference.HeadBytesOf(format))
+        value.Length > Math.Max(valueBytesMax, BlobReference.HeadBytes)
         && key.Length <= BlobReference.KeyBytesMax && rule.AllowsBlob(key);
 }

@@ -43,7 +43,7 @@ internal sealed class Table
         }
         else
         {
-            (Format, HasBlobs, Footer) = ReadEnds(file!);
+            (HasBlobs, Footer) = ReadEnds(file!);
         }
         Newest = new TableTree(this, Footer.Newest);
         Older = Footer.Older == default ? null : new TableTree(this, Footer.Older);
@@ -52,8 +52,6 @@ internal sealed class Table
     public string Path { get; }
 
     public ManifestTable Record { get; }
-
-    public TableFormat Format { get; }
 
     public TableFooter Footer { get; }
 
@@ -125,17 +123,17 @@ internal sealed class Table
         }
     }
 
-    private static (TableFormat Format, bool HasBlobs, TableFooter Footer) ReadEnds(IFile file)
+    private static (bool HasBlobs, TableFooter Footer) ReadEnds(IFile file)
     {
         var length = file.Length;
         if (length < TableHeader.SizeBytes + TableFooter.SizeBytes)
             throw new DamagedFileException(file.Path, length, "too short for a table");
         Span<byte> header = stackalloc byte[TableHeader.SizeBytes];
         file.Read(header, 0);
-        var (format, hasBlobs) = TableHeader.Check(header, file.Path);
+        var hasBlobs = TableHeader.Check(header, file.Path);
         Span<byte> footer = stackalloc byte[TableFooter.SizeBytes];
         file.Read(footer, length - TableFooter.SizeBytes);
-        return (format, hasBlobs, TableFooter.Read(footer, file.Path, length - TableFooter.SizeBytes));
+        return (hasBlobs, TableFooter.Read(footer, file.Path, length - TableFooter.SizeBytes));
     }
 
     public void Hold() => Interlocked.Increment(ref holders);

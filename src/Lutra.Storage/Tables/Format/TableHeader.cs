@@ -11,19 +11,23 @@ internal static class TableHeader
 {
     public const int SizeBytes = 16;
 
+    // Readers need not know the version: each one only adds kinds of blocks and entries, which are marked. Blob tables have not changed.
+    private const uint OldestVersion = 2, Version = 5, BlobVersion = 4;
+
     private static ReadOnlySpan<byte> Magic => "LutraTbl"u8;
 
     private static ReadOnlySpan<byte> BlobMagic => "LutraBlb"u8;
 
-    public static void Write(Span<byte> target, TableFormat format = TableFormat.Version2, bool hasBlobs = false)
+    public static void Write(Span<byte> target, bool hasBlobs = false)
     {
         (hasBlobs ? BlobMagic : Magic).CopyTo(target);
-        BinaryPrimitives.WriteUInt32LittleEndian(target[8..], (uint)format);
+        BinaryPrimitives.WriteUInt32LittleEndian(target[8..], hasBlobs ? BlobVersion : Version);
         BlockChecksum.Seal(target[..SizeBytes], 0);
     }
 
     /// <summary>Throws unless the bytes begin a table that this build can read.</summary>
-    public static (TableFormat Format, bool HasBlobs) Check(ReadOnlySpan<byte> source, string path)
+    /// <returns>Whether it is a blob table.</returns>
+    public static bool Check(ReadOnlySpan<byte> source, string path)
     {
         var hasBlobs = source.StartsWith(BlobMagic);
         if (source.Length < SizeBytes || !(hasBlobs || source.StartsWith(Magic)))
@@ -31,9 +35,9 @@ internal static class TableHeader
         if (!BlockChecksum.IsSealed(source[..SizeBytes], 0))
             throw new DamagedFileException(path, 0, "header checksum mismatch");
         var version = BinaryPrimitives.ReadUInt32LittleEndian(source[8..]);
-        if (!Enum.IsDefined((TableFormat)version))
+        if (version is < OldestVersion or > Version)
             throw new DiskException(
-                path, "read", $"the table has format version {version}, this build reads 2 to 5; upgrade Lutra");
-        return ((TableFormat)version, hasBlobs);
+                path, "read", $"the table has format version {version}, this build reads {OldestVersion} to {Version}; upgrade Lutra");
+        return hasBlobs;
     }
 }

@@ -13,7 +13,6 @@ internal sealed class TableWriter
     private readonly TreeWriter newest;
     private readonly TreeWriter older;
     private readonly TableFilter filter;
-    private readonly TableFormat format;
     private readonly bool hasBlobs;
     private readonly LowestVersions lowest = new();
     private readonly TableBytes output = new();
@@ -25,21 +24,17 @@ internal sealed class TableWriter
 
     /// <param name="blockBytes">The approximate size of a block; at most <see cref="Block.SharedBytesMax"/>.</param>
     /// <param name="keyCountMax">At least the number of distinct keys: it determines the size of the filter.</param>
-    public TableWriter(int blockBytes, long keyCountMax, TableFormat format = TableFormat.Version2)
-        : this(blockBytes, keyCountMax, format, hasBlobs: false)
+    public TableWriter(int blockBytes, long keyCountMax)
+        : this(blockBytes, keyCountMax, hasBlobs: false)
     {
     }
 
-    private TableWriter(int blockBytes, long keyCountMax, TableFormat format, bool hasBlobs)
+    private TableWriter(int blockBytes, long keyCountMax, bool hasBlobs)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(blockBytes, Block.SharedBytesMax);
-        var sharedValueBytesMax = hasBlobs ? -1 : format >= TableFormat.Version3 ? TreeWriter.SharedValueBytesMax : int.MaxValue;
-        var headBytes = format >= TableFormat.Version5 ? BlobReference.HeadBytes : 0;
-        var separatesSpaces = format >= TableFormat.Version5;
-        newest = new TreeWriter(blockBytes, sharedValueBytesMax, headBytes, separatesSpaces, output);
-        older = new TreeWriter(blockBytes, sharedValueBytesMax, headBytes, separatesSpaces, output);
+        newest = new TreeWriter(blockBytes, hasBlobs, output);
+        older = new TreeWriter(blockBytes, hasBlobs, output);
         this.hasBlobs = hasBlobs;
-        this.format = format;
         filter = TableFilter.For(keyCountMax);
     }
 
@@ -56,7 +51,7 @@ internal sealed class TableWriter
     /// Each blob has a block of its own. Index blocks have half the usual size, because a scan reads one for each blob. The filter is as
     /// small as possible, because readers ask only for blobs that exist.
     /// </summary>
-    public static TableWriter ForBlobs(int blockBytes) => new(blockBytes / 2, keyCountMax: 0, TableFormat.Version4, hasBlobs: true);
+    public static TableWriter ForBlobs(int blockBytes) => new(blockBytes / 2, keyCountMax: 0, hasBlobs: true);
 
     /// <param name="isReference">The value is a <see cref="BlobReference"/>.</param>
     public void Append(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value, bool isReference = false)
@@ -65,7 +60,7 @@ internal sealed class TableWriter
         if (EntryCount == 0)
         {
             Span<byte> header = stackalloc byte[TableHeader.SizeBytes];
-            TableHeader.Write(header, format, hasBlobs);
+            TableHeader.Write(header, hasBlobs);
             output.Append(header);
             smallestKey = key.ToArray();
         }

@@ -1,16 +1,17 @@
+using Lutra.Storage.Tables.Blobs;
+
 namespace Lutra.Storage.Tables.Format;
 
-/// <summary>Builds the blocks of sorted entries and the index blocks above them.</summary>
+/// <summary>
+/// Builds the blocks of sorted entries and the index blocks above them. A space is the keys with the same first byte. Its first entry has
+/// a marked block of its own, so that a reader of the previous space finds the end in the index, and damage to one space does not affect
+/// another.
+/// </summary>
 /// <param name="blockBytes">At most <see cref="Block.SharedBytesMax"/>.</param>
-/// <param name="sharedValueBytesMax">A longer value has a block of its own, which is marked in the index.</param>
-/// <param name="headBytes">The index repeats so many bytes of such a value.</param>
-/// <param name="separatesSpaces">
-/// A space is the keys with the same first byte. Its first entry has a marked block too, so that a reader of the previous space
-/// finds the end in the index, and damage to one space does not affect another.
-/// </param>
-internal sealed class TreeWriter(int blockBytes, int sharedValueBytesMax, int headBytes, bool separatesSpaces, TableBytes output)
+/// <param name="hasBlobs">Every value has a block of its own, and the index repeats none of it.</param>
+internal sealed class TreeWriter(int blockBytes, bool hasBlobs, TableBytes output)
 {
-    /// <summary>Since format 3 a longer value has a block of its own, so that keys are counted without reading it.</summary>
+    /// <summary>A longer value has a marked block of its own, and its head in the index, so that keys are read without it.</summary>
     public const int SharedValueBytesMax = 2 * 1024;
 
     private readonly BlockBuilder entries = new();
@@ -26,15 +27,15 @@ internal sealed class TreeWriter(int blockBytes, int sharedValueBytesMax, int he
 
     public void Append(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value, bool isReference)
     {
-        var isLarge = value.Length > sharedValueBytesMax;
-        var beginsSpace = separatesSpaces && !key.IsEmpty && key[0] != space;
+        var isLarge = hasBlobs || value.Length > SharedValueBytesMax;
+        var beginsSpace = !hasBlobs && !key.IsEmpty && key[0] != space;
         if (entries.Count > 0 && (isLarge || beginsSpace || beganSpace || entries.SizeWith(key.Length, value.Length) > blockBytes))
             FinishEntries();
         (beganSpace, wasReference) = (beginsSpace, isReference);
         if (beginsSpace)
             space = key[0];
         if (isLarge)
-            AddToIndex(key, version, output.AppendLarge(key, version, value), level: 0, value[..headBytes]);
+            AddToIndex(key, version, output.AppendLarge(key, version, value), level: 0, hasBlobs ? [] : value[..BlobReference.HeadBytes]);
         else
             entries.Add(key, version, value, isReference);
     }

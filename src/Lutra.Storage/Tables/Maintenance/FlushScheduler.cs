@@ -56,12 +56,12 @@ internal sealed class FlushScheduler(
 
     private FlushJob BeginFlush(Memtable memtable)
     {
-        if (current.Format < TableFormat.Version4 || memtable.LongestValueBytes <= options.InlineValueBytesMax)
+        if (memtable.LongestValueBytes <= options.InlineValueBytesMax)
         {
             var build = memtable.Count == 0 ? null : BeginBuild(memtable, TableBuild.Keeping(null));
             return new FlushJob(memtable, build, blobs: null, open, current, events);
         }
-        var separation = new BlobSeparation(current.Latest.TableVersion.Blobs.NextGroup, options.InlineValueBytesMax, rule, current.Format);
+        var separation = new BlobSeparation(current.Latest.TableVersion.Blobs.NextGroup, options.InlineValueBytesMax, rule);
         var blobs = BeginBuild(memtable, separation.CopyBlob, TableWriter.ForBlobs(options.BlockBytes));
         var entries = BeginBuild(memtable, separation.CopyEntry);
         return new FlushJob(memtable, entries, blobs, open, current, events);
@@ -70,7 +70,7 @@ internal sealed class FlushScheduler(
     private TableBuild BeginBuild(Memtable memtable, EntryCopy copy, TableWriter? writer = null)
     {
         var source = new TableCursor([new MemtableCursor(memtable, uint.MaxValue)]);
-        writer ??= new TableWriter(options.BlockBytes, memtable.Count, current.Format);
+        writer ??= new TableWriter(options.BlockBytes, memtable.Count);
         return new TableBuild(files, wake, takeNumber(), source, copy, writer, options.StepBytes);
     }
 }

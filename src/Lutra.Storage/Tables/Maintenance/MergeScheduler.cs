@@ -203,9 +203,7 @@ internal sealed class MergeScheduler(
 
     private TableBuild BeginBuild(Merge merge)
     {
-        // The sources may have references although the owner of the store has not set the format yet.
-        var format = merge.Sources.Select(table => table.Format).Append(current.Format).Max();
-        var writer = new TableWriter(options.BlockBytes, merge.KeyCount, format);
+        var writer = new TableWriter(options.BlockBytes, merge.KeyCount);
         var pass = rule.Begin(merge.IncludesOldest);
         if (!merge.NextKey.IsEmpty)
             ShowFirstEntry(pass);

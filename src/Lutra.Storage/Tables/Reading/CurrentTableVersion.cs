@@ -39,9 +39,6 @@ internal sealed class CurrentTableVersion
 
     public GapIndex Gaps { get; }
 
-    /// <inheritdoc cref="TableStore.Format"/>
-    public TableFormat Format { get; set; } = TableFormat.Version2;
-
     public bool HasRoom => spilled?.HasRoom ?? hasRoom;
 
     /// <summary>The open batch if it was spilled, otherwise null.</summary>
