@@ -25,8 +25,9 @@ internal sealed class RangePager(Func<RangeOperation, CancellationToken, ValueTa
     /// <summary>Whether all pages have the revision of the first. Otherwise a compaction cannot interrupt the reading.</summary>
     public bool PinsRevision { get; init; } = true;
 
-    /// <summary>The smallest key above <paramref name="key"/>.</summary>
-    public static byte[] KeyAfter(ReadOnlyMemory<byte> key) => [.. key.Span, 0];
+    /// <summary>The smallest key above <paramref name="key"/>. Nothing extends one of the greatest length.</summary>
+    public static byte[] KeyAfter(ReadOnlyMemory<byte> key) =>
+        key.Length == LutraLimits.KeySizeBytesMax && KeyRange.Prefix(key).End is { IsEmpty: false } end ? end.ToArray() : [.. key.Span, 0];
 
     /// <summary>Yields at least one page, each with the revision at which it was read.</summary>
     /// <param name="range">In ascending order of keys. Its limit applies to all pages together.</param>

@@ -80,7 +80,7 @@ public sealed class ClientTests
         var found = (await client.GetAsync(key))!;
         Assert.Equal(key, found.Key.ToArray());
         Assert.Equal(value, found.Value.ToArray());
-        var all = await client.RangeAsync(new RangeOperation(new KeyRange(key, (byte[])[.. key, 0])));
+        var all = await client.RangeAsync(new RangeOperation(KeyRange.Prefix(key)));
         Assert.Equal(1, all.Count);
         Assert.Equal(LutraError.TooLarge, (await Assert.ThrowsAsync<LutraException>(
             () => client.PutAsync(new PutOperation((byte[])[.. key, 0], value)).AsTask())).Error);

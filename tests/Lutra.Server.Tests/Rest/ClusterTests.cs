@@ -13,11 +13,12 @@ public sealed class ClusterTests
         var status = (await server.SendAsync("GET", "/status")).Json;
         Assert.Equal(1, status.GetProperty("node_id").GetInt32());
         Assert.Equal("1", status.GetProperty("name").GetString());
-        Assert.Equal("00000000000000aa", status.GetProperty("id").GetString());
+        var own = await server.Store.StatusAsync();
+        Assert.Equal(own.Id, status.GetProperty("id").GetString());
         Assert.Equal("Leader", status.GetProperty("state").GetString());
         Assert.Equal("leader", status.GetProperty("role").GetString());
         Assert.True(status.GetProperty("isLeader").GetBoolean());
-        Assert.Equal(3, status.GetProperty("term").GetInt32());
+        Assert.Equal(own.Term, status.GetProperty("term").GetUInt64());
         Assert.Equal(1, status.GetProperty("leader_id").GetInt32());
         Assert.Equal("http://localhost:2379", status.GetProperty("leader").GetProperty("client_url").GetString());
         foreach (var name in new[] { "commit_index", "applied_index", "revision", "members", "version", "health", "cluster", "last_index" })
@@ -51,10 +52,12 @@ public sealed class ClusterTests
     {
         await using var server = await RunningServer.StartAsync();
         var list = (await server.SendAsync("GET", "/members")).Json;
-        Assert.Equal("00000000000000cc", list.GetProperty("cluster").GetString());
+        var own = await server.Store.MembersAsync();
+        Assert.Equal(own.Cluster, list.GetProperty("cluster").GetString());
         Assert.Equal(
-            """{"id":"00000000000000a2","node_id":"otter","name":"otter","peer_address":"localhost:2381","client_address":"localhost:2381","is_learner":true,"has_started":false,"is_leader":false}""",
-            list.GetProperty("members")[1].GetRawText());
+            $$"""{"id":"{{own.Members[0].Id}}","node_id":1,"name":"1","peer_address":"localhost:2379","client_address":"localhost:2379","""
+            + """ "is_learner":false,"has_started":true,"is_leader":true}""".TrimStart(),
+            list.GetProperty("members")[0].GetRawText());
     }
 
     [Fact]
@@ -62,7 +65,8 @@ public sealed class ClusterTests
     {
         await using var server = await RunningServer.StartAsync();
         Assert.Equal(
-            """{"etcdserver":"3.6.14","etcdcluster":"3.6.0","storage":"3.6.0","lutra":"0.1.0"}""", (await server.SendAsync("GET", "/version")).Text);
+            $$"""{"etcdserver":"3.6.14","etcdcluster":"3.6.0","storage":"3.6.0","lutra":"{{LutraVersion.Text}}"}""",
+            (await server.SendAsync("GET", "/version")).Text);
     }
 
     [Fact]

@@ -201,7 +201,7 @@ public sealed class KeyTests
     {
         await using var server = await RunningServer.StartAsync();
         Assert.Contains("'sparkle'", (await server.SendAsync("GET", "/key/a?sparkle=1")).Text, StringComparison.Ordinal);
-        Assert.Contains("leases", (await server.SendAsync("PUT", "/key/a?ttl=30", "", """{"value":""}""")).Text, StringComparison.Ordinal);
+        Assert.Contains("ttl", (await server.SendAsync("PUT", "/key/a?ttl=soon", "", """{"value":""}""")).Text, StringComparison.Ordinal);
         Assert.Equal("GET, HEAD, PUT, DELETE", (await server.SendAsync("POST", "/key/a")).Headers["Allow"]);
         var media = await server.SendAsync("PUT", "/key/a", "Content-Type: image/png\r\n", "x");
         Assert.Equal(415, media.Status);

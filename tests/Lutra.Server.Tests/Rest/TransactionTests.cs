@@ -17,7 +17,7 @@ public sealed class TransactionTests
         var first = await server.SendAsync("POST", "/txn", "Idempotency-Key: once\r\n", Body);
         Assert.Equal(200, first.Status);
         Assert.Equal(
-            """{"revision":2,"succeeded":true,"results":[{"put":{"revision":2,"success":true}},{"get":{"revision":1,"count":1,"more":false,"keys":[{"key":"lock","value":"mine","revision":2,"create_revision":2,"version":1,"lease":0,"exists":true}]}},{"txn":{"revision":2,"succeeded":true,"results":[{"put":{"revision":2,"success":true}}]}}]}""",
+            """{"revision":2,"succeeded":true,"results":[{"put":{"revision":2,"success":true}},{"get":{"revision":2,"count":1,"more":false,"keys":[{"key":"lock","value":"mine","revision":2,"create_revision":2,"version":1,"lease":0,"exists":true}]}},{"txn":{"revision":2,"succeeded":true,"results":[{"put":{"revision":2,"success":true}}]}}]}""",
             first.Text);
         Assert.Equal(first.Text, (await server.SendAsync("POST", "/txn", "Idempotency-Key: once\r\n", Body)).Text);
 

@@ -1,3 +1,4 @@
+using Lutra.Abstractions;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Requests;
 
@@ -45,12 +46,11 @@ internal static class PageQuery
             query.Bytes("key", "key_base64"), query.Bytes("prefix", "prefix_base64"), query.Bytes("from", "from_base64"), query.Bytes("to", "to_base64"))
         ?? KeyRange.All;
 
-    // The successor of a key is that key with a zero byte appended.
     private static KeyRange StartBehind(KeyRange range, byte[] after)
     {
         if (range.IsSingleKey)
             throw SingleKey();
-        return range.From.Span.SequenceCompareTo(after) > 0 ? range : range with { From = (byte[])[.. after, 0] };
+        return range.From.Span.SequenceCompareTo(after) > 0 ? range : range with { From = RangePager.KeyAfter(after) };
     }
 
     private static KeyRange EndBefore(KeyRange range, byte[] after)

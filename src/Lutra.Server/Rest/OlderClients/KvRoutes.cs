@@ -1,4 +1,5 @@
 using System.Text;
+using Lutra.Abstractions;
 using Lutra.Protocol.Json;
 using Lutra.Protocol.Keys;
 using Lutra.Server.Calls.Auth;
@@ -63,7 +64,7 @@ internal static class KvRoutes
         var query = call.ParseQuery(["prefix", "after", "limit", "consistency"]);
         var range = query.Text("prefix") is { } prefix ? KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix)) : KeyRange.All;
         if (query.Text("after") is { } after && Encoding.UTF8.GetBytes(after) is var last && range.From.Span.SequenceCompareTo(last) <= 0)
-            range = range with { From = (byte[])[.. last, 0] };
+            range = range with { From = RangePager.KeyAfter(last) };
         RestCall.CheckKeySize(range.From.Length - 1);
         using var sender = await call.RunAsync(new RangeOperation(range, query.Number("limit")), new FlatObjectFormat(call.Http.Response), query.Consistency());
         await sender.SendAsync();
