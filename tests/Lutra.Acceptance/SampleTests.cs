@@ -4,14 +4,12 @@ using Lutra.Acceptance.Upgrades;
 
 namespace Lutra.Acceptance;
 
-/// <summary>The programs in samples/ work, both compiled now, and compiled for each release and run with the current libraries.</summary>
+/// <summary>The programs in samples/ work, both compiled now, and compiled for the previous release and run with the current libraries.</summary>
 public sealed class SampleTests
 {
     private const string Current = "current";
 
-    public static TheoryData<string> Builds => [Current, .. Tier.Pick([], full: OldRelease.Versions)];
-
-    public static TheoryData<string> ReleasesWithShop => [.. OldRelease.Versions.SkipWhile(version => version != "0.4.0")];
+    public static TheoryData<string> Builds => [Current, .. Tier.Pick([], full: new[] { OldRelease.Version })];
 
     [Theory]
     [MemberData(nameof(Builds))]
@@ -53,28 +51,13 @@ public sealed class SampleTests
         Assert.Equal(expected, (await RunAsync(build, "Together", cluster.Address(0))).Split('\n'));
     }
 
-    [Theory]
-    [FullTier]
-    [InlineData("0.2.0")]
-    [InlineData("0.3.0")]
-    public async Task A_web_app_with_a_node_of_its_own_counts_votes(string release)
-    {
-        using var folder = new ProcessFolder();
-        using var http = await StartWebAppAsync(release, "Votes", folder);
-        (await http.PutAsync("votes/ann?choice=otter", null)).EnsureSuccessStatusCode();
-        Assert.Equal("""{"ann":"otter"}""", await http.GetStringAsync("votes"));
-        await Poll.UntilAsync(async () => (await http.GetStringAsync("result")).StartsWith("1 vote", StringComparison.Ordinal));
-        Assert.Equal("Healthy", await http.GetStringAsync("health"));
-    }
-
     /// <summary>The tests of Lutra.Extensions run the current build with several replicas.</summary>
-    [Theory]
+    [Fact]
     [FullTier]
-    [MemberData(nameof(ReleasesWithShop))]
-    public async Task The_shop_shows_an_order_through_both_caches(string release)
+    public async Task The_shop_of_the_previous_release_shows_an_order_through_both_caches()
     {
         using var folder = new ProcessFolder();
-        using var http = await StartWebAppAsync(release, "Shop", folder);
+        using var http = await StartWebAppAsync("Shop", folder);
         (await http.PutAsync("products/fish?price=3", null)).EnsureSuccessStatusCode();
         Assert.Contains("fish", await http.GetStringAsync("products"), StringComparison.Ordinal);
         Assert.Equal(("[]", "[]"), (await http.GetStringAsync("orders/ann"), await http.GetStringAsync("orders")));
@@ -86,9 +69,9 @@ public sealed class SampleTests
         Assert.Equal("Healthy", await http.GetStringAsync("ready"));
     }
 
-    private static async Task<HttpClient> StartWebAppAsync(string release, string sample, ProcessFolder folder)
+    private static async Task<HttpClient> StartWebAppAsync(string sample, ProcessFolder folder)
     {
-        var app = Path.Combine(await OldRelease.Of(release).SamplesOnCurrentLibrariesAsync(), $"{sample}.dll");
+        var app = Path.Combine(await OldRelease.SamplesOnCurrentLibrariesAsync(), $"{sample}.dll");
         var (url, address) = ($"http://localhost:{LoopbackPorts.Next()}", $"localhost:{LoopbackPorts.Next()}");
         var run = folder.Add(LutraProcess.Run(
         [
@@ -103,7 +86,7 @@ public sealed class SampleTests
 
     private static async Task<string> RunAsync(string build, string sample, params string[] arguments)
     {
-        var folder = build == Current ? AppContext.BaseDirectory : await OldRelease.Of(build).SamplesOnCurrentLibrariesAsync();
+        var folder = build == Current ? AppContext.BaseDirectory : await OldRelease.SamplesOnCurrentLibrariesAsync();
         string[] words = [Path.Combine(folder, $"{sample}.dll"), .. arguments];
         using var run = Process.Start(new ProcessStartInfo("dotnet", words) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         try

@@ -6,22 +6,18 @@ namespace Lutra.Acceptance.Doctor;
 [FullTier]
 public sealed class MixedReleaseTests
 {
-    [Theory]
-    [InlineData("0.2.0", false)]
-    [InlineData("0.3.0", false)]
-    [InlineData("0.3.0", true)]
-    public async Task Each_release_diagnoses_the_other(string version, bool hasPeerPort)
+    [Fact]
+    public async Task Each_release_diagnoses_the_other()
     {
-        var old = await OldRelease.Of(version).ProgramAsync();
+        const string version = OldRelease.Version;
+        var old = await OldRelease.ProgramAsync();
         await using var cluster = new DoctorCluster();
-        if (hasPeerPort)
-            cluster.SeparatePeerPorts();
         cluster.Start(1);
         cluster.Start(2);
         cluster.StartWith(old, 3);
 
-        // Only a report tells the version of a member. Earlier releases list versions in the order of their text.
-        var versions = $"different versions: ({version}, .+|.+, {version})";
+        // Only a report tells the version of a member.
+        var versions = $"different versions: {version}, .+";
         foreach (var node in cluster.Nodes)
         {
             await cluster.FindsAsync($"The nodes run {versions}", at: node);

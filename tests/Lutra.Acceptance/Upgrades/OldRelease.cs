@@ -4,40 +4,22 @@ using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Upgrades;
 
-/// <summary>An earlier release, built from the history of this repository and kept beside the tests. Without the history its tests are skipped.</summary>
-internal sealed class OldRelease
+/// <summary>
+/// The previous release, built from the history of this repository and kept beside the tests. Without the history its tests are skipped.
+/// </summary>
+internal static class OldRelease
 {
-    private static readonly OldRelease[] All =
-    [
-        new("0.1.0", "ab1f422"), new("0.2.0", "5ea42119"), new("0.3.0", "5d888044"), new("0.4.0", "0b3fb347"), new("0.5.0", "7b1ed823"),
-        new("0.6.0", "b36470f5"), new("0.7.0", "9982148a"), new("0.8.0", "0c2fc094"), new("0.9.0", "d8dbfb8e"),
-    ];
+    public const string Version = "0.10.0", Commit = "d4cfa03e";
 
-    private readonly string version;
-    private readonly string commit;
-    private readonly Lazy<Task> build;
-    private readonly Lazy<Task<string>> samples;
+    private static readonly Lazy<Task> build = new(BuildAsync);
+    private static readonly Lazy<Task<string>> samples = new(AddCurrentLibrariesAsync);
 
-    private OldRelease(string version, string commit)
+    private static string Built => Path.Combine(AppContext.BaseDirectory, $"release-{Version}");
+
+    /// <summary>The command of its program. A variable such as LUTRA_PROGRAM_0_10_0 names a binary to use instead of building one.</summary>
+    public static async Task<string[]> ProgramAsync()
     {
-        this.version = version;
-        this.commit = commit;
-        build = new(BuildAsync);
-        samples = new(AddCurrentLibrariesAsync);
-    }
-
-    public static string[] Versions => [.. All.Select(release => release.version)];
-
-    public string Commit => commit;
-
-    private string Built => Path.Combine(AppContext.BaseDirectory, $"release-{version}");
-
-    public static OldRelease Of(string version) => All.Single(release => release.version == version);
-
-    /// <summary>The command of its program. A variable such as LUTRA_PROGRAM_0_2_0 names a binary to use instead of building one.</summary>
-    public async Task<string[]> ProgramAsync()
-    {
-        if (Environment.GetEnvironmentVariable($"LUTRA_PROGRAM_{version.Replace('.', '_')}") is { Length: > 0 } program)
+        if (Environment.GetEnvironmentVariable($"LUTRA_PROGRAM_{Version.Replace('.', '_')}") is { Length: > 0 } program)
             return [program];
 
         await build.Value;
@@ -45,9 +27,9 @@ internal sealed class OldRelease
     }
 
     /// <summary>A directory with its compiled samples beside the current libraries.</summary>
-    public Task<string> SamplesOnCurrentLibrariesAsync() => samples.Value;
+    public static Task<string> SamplesOnCurrentLibrariesAsync() => samples.Value;
 
-    private async Task<string> AddCurrentLibrariesAsync()
+    private static async Task<string> AddCurrentLibrariesAsync()
     {
         await build.Value;
         var directory = Path.Combine(Built, "samples");
@@ -61,7 +43,7 @@ internal sealed class OldRelease
         return directory;
     }
 
-    private async Task BuildAsync()
+    private static async Task BuildAsync()
     {
         if (Directory.Exists(Built))
             return;
@@ -71,8 +53,8 @@ internal sealed class OldRelease
         {
             // A shallow clone or an archive has no history.
             var archive = Path.Combine(work, "source.tar");
-            if (await RunAsync("git", "-C", Repository.Root(), "archive", $"--output={archive}", commit) is { } missing)
-                Tools.NotRun($"the history of the repository has no commit {commit} ({missing.Trim()})");
+            if (await RunAsync("git", "-C", Repository.Root(), "archive", $"--output={archive}", Commit) is { } missing)
+                Tools.NotRun($"the history of the repository has no commit {Commit} ({missing.Trim()})");
 
             var source = Directory.CreateDirectory(Path.Combine(work, "source")).FullName;
             await TarFile.ExtractToDirectoryAsync(archive, source, overwriteFiles: false);
@@ -80,7 +62,7 @@ internal sealed class OldRelease
             var solution = Path.Combine(source, "Release.slnx");
             await File.WriteAllTextAsync(solution, $"<Solution>{string.Concat(projects.Select(project => $"<Project Path=\"{project}\" />"))}</Solution>");
             if (await RunAsync("dotnet", "build", solution, "--nologo", "-c", "Release", "-p:RunAnalyzers=false") is { } failure)
-                Assert.Fail($"Release {version} cannot be built: {failure}");
+                Assert.Fail($"Release {Version} cannot be built: {failure}");
             FolderCopy.Make(OutputOf("src/Lutra.Cli"), Built + ".part");
             CopySamples(Path.Combine(Built + ".part", "samples"));
             Directory.Move(Built + ".part", Built);

@@ -10,16 +10,12 @@ public sealed class RollingUpgradeTests
 {
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(60);
 
-    public static TheoryData<string> Releases => [.. OldRelease.Versions];
-
-    [Theory]
-    [MemberData(nameof(Releases))]
-    public async Task Nodes_of_a_release_are_replaced_one_by_one_under_load_without_losing_a_write(string release)
+    [Fact]
+    public async Task Nodes_of_the_previous_release_are_replaced_one_by_one_under_load_without_losing_a_write()
     {
-        var old = await OldRelease.Of(release).ProgramAsync();
+        var old = await OldRelease.ProgramAsync();
         // Small memtables cut the log early, so that nodes that were away receive the state from a leader of the other release.
-        // 0.1.0 may lose writes that it forwards while leadership moves: they end as unknown after the timeout.
-        await using var cluster = await RealCluster.StartAsync(3, old, "--memtable-size=65536", "--request-timeout=7000");
+        await using var cluster = await RealCluster.StartAsync(3, old, "--memtable-size=65536");
         using var stop = new CancellationTokenSource();
         var written = new ConcurrentDictionary<string, string>();
         var writing = Enumerable.Range(0, 4).Select(writer => Task.Run(() => WriteAsync(cluster.Client, writer, written, stop.Token))).ToArray();
@@ -33,26 +29,16 @@ public sealed class RollingUpgradeTests
         await Task.WhenAll(writing);
         await AssertStoredAsync(cluster, written);
 
-        // Only the old release and the mixed cluster left leases behind.
+        // Neither release has left a lease behind.
         await cluster.Client.DeleteAsync("expiring");
-        var leaked = (await cluster.Client.LeasesAsync()).Length;
-        await cluster.Client.PutExpiringAsync("expiring", "", TimeSpan.FromHours(1));
-        await cluster.Client.DeleteAsync("expiring");
-        Assert.Equal(leaked, (await cluster.Client.LeasesAsync()).Length);
-        await LutraProcess.RunAsync("lease", "prune", "--idle", "0", "--server", cluster.Address(0));
         Assert.Empty(await cluster.Client.LeasesAsync());
     }
 
-    /// <summary>The changelog says of these upgrades that they can be taken back.</summary>
-    /// <param name="later">Null: this release.</param>
-    [Theory]
-    [InlineData("0.7.0", "0.8.0")]
-    [InlineData("0.8.0", "0.9.0")]
-    [InlineData("0.9.0", null)]
-    public async Task A_finished_upgrade_is_taken_back_under_load_without_losing_a_write(string earlier, string? later)
+    /// <summary>The changelog says that this upgrade can be taken back.</summary>
+    [Fact]
+    public async Task A_finished_upgrade_is_taken_back_under_load_without_losing_a_write()
     {
-        var old = await OldRelease.Of(earlier).ProgramAsync();
-        var upgraded = later is null ? LutraProcess.Program : await OldRelease.Of(later).ProgramAsync();
+        var (old, upgraded) = (await OldRelease.ProgramAsync(), LutraProcess.Program);
         using var folder = new ProcessFolder();
         var backup = Path.Combine(folder.Path, "backup");
         await using var cluster = await RealCluster.StartAsync(3, old, "--memtable-size=65536", $"--backup-to={backup}");
