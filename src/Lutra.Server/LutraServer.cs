@@ -200,11 +200,11 @@ public sealed class LutraServer : IAsyncDisposable
         builder.Logging.ClearProviders();
 
         // The container disposes only of what it has created.
+        var style = options.LogFormat == LogFormat.Json ? LogStyle.Json : LogStyle.Plain;
         if (options.Logging is { } given)
             builder.Services.AddSingleton<ILoggerFactory>(Queued(new PrintableLogging(given)));
         else
-            builder.Services.AddSingleton<ILoggerFactory>(
-                _ => Queued(PrintableLogging.Create(logging => logging.AddLutraConsole(options.LogFormat))));
+            builder.Services.AddSingleton<ILoggerFactory>(_ => Queued(LogOutput.Open(LogLevel.Information, LogOutput.StandardError(style))));
 
         QueuedLogging Queued(ILoggerFactory logging) => new(logging, node);
     }

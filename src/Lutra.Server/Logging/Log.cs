@@ -54,9 +54,6 @@ internal static partial class Log
         + "garbage collection stalls the node. Raise {Option}, or use fewer connections.")]
     public static partial void ConnectionsStallProcess(this ILogger logger, int surplus, int count, string host, string option);
 
-    [LoggerMessage(EventId = 140, Message = "{Line}")]
-    public static partial void Compaction(this ILogger logger, LogLevel level, string line);
-
     [LoggerMessage(EventId = 145, Message = "{Line}")]
     public static partial void Audit(this ILogger logger, LogLevel level, string line);
 

@@ -7,8 +7,6 @@ namespace Lutra.Server.Logging;
 /// <summary>Makes every message one line of <see cref="PrintableText"/>, because many quote what clients and peers have sent.</summary>
 internal sealed class PrintableLogging(ILoggerFactory inner) : ILoggerFactory
 {
-    public static ILoggerFactory Create(Action<ILoggingBuilder> configure) => new PrintableLogging(LoggerFactory.Create(configure));
-
     // The server's own host would log a failed start with its stack trace, although the server explains it and throws.
     public ILogger CreateLogger(string categoryName) => categoryName == "Microsoft.Extensions.Hosting.Internal.Host"
         ? NullLogger.Instance

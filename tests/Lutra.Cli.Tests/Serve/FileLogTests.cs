@@ -1,6 +1,7 @@
 using Lutra.Cli.Commands.Serve;
 using Lutra.Node.Api.Host;
 using Lutra.Node.Model.Options;
+using Lutra.Server.Logging;
 using Microsoft.Extensions.Logging;
 
 namespace Lutra.Cli.Tests.Serve;
@@ -19,9 +20,9 @@ public sealed class FileLogTests : IDisposable
     public void A_failed_rotation_loses_no_line_and_is_reported_once_and_retried()
     {
         using (var full = File.Create(Current))
-            full.SetLength(FileLog.BytesMax);
+            full.SetLength(LogOutput.FileBytesMax);
         Directory.CreateDirectory(Previous);
-        using var log = new FileLog(Current);
+        using var log = new LogOutput(Current, LogStyle.Plain);
         Write(log, "one", "two");
         Directory.Delete(Previous);
         Write(log, "three", "four");
@@ -33,7 +34,7 @@ public sealed class FileLogTests : IDisposable
     [Fact]
     public void Another_program_may_rotate_the_file()
     {
-        using var log = new FileLog(Current);
+        using var log = new LogOutput(Current, LogStyle.Plain);
         Write(log, "one");
         File.Move(Current, Previous);
         Write(log, "two");
@@ -58,11 +59,11 @@ public sealed class FileLogTests : IDisposable
         Assert.Contains("has missed 1 line (1 of the audit log)", File.ReadAllText(Current), StringComparison.Ordinal);
     }
 
-    private static void Write(FileLog log, params string[] messages)
+    private static void Write(LogOutput log, params string[] messages)
     {
         foreach (var message in messages)
             log.CreateLogger("test").Log(LogLevel.Information, default, message, null, static (text, _) => text);
     }
 
-    private static string[] Messages(string path) => [.. File.ReadLines(path).Select(line => line.Split(": ")[2])];
+    private static string[] Messages(string path) => [.. File.ReadLines(path).Select(line => line.Split("] ")[1].Split(": ")[0])];
 }

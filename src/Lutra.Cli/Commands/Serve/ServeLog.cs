@@ -1,9 +1,6 @@
 using Lutra.Node.Model.Options;
-using Lutra.Server.Diagnostics;
 using Lutra.Server.Logging;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Console;
 
 namespace Lutra.Cli.Commands.Serve;
 
@@ -21,31 +18,19 @@ internal sealed record ServeLog(LogLevel Level, bool IsJson, IReadOnlyList<strin
         new(LevelOf(values, errors), values.Get(OptionTable.LogFormat) == "json", values.Get(OptionTable.LogOutputs));
 
     /// <param name="promptLog">The file that replaces the terminal while that shows a prompt; null without a prompt.</param>
-    public ILoggerFactory Open(NodeMode mode, string? promptLog) => PrintableLogging.Create(builder =>
+    public ILoggerFactory Open(NodeMode mode, string? promptLog)
     {
-        // The host logs a failed start with a stack trace before it throws. The command reports the exception in one line.
-        builder.SetLevels(Level).AddFilter("Microsoft.Extensions.Hosting", Level == LogLevel.Debug ? LogLevel.Warning : LogLevel.Critical);
-        var json = IsJson ? new JsonLog(hasEtcdFields: mode == NodeMode.Etcd) : null;
-        var outputs = promptLog is not null && Outputs is [StandardError or StandardOutput] ? [promptLog] : Outputs;
-        foreach (var output in outputs)
+        var style = !IsJson ? LogStyle.Plain : mode == NodeMode.Etcd ? LogStyle.EtcdJson : LogStyle.Json;
+        var outputs = promptLog is null ? Outputs.Distinct()
+            : Outputs is [StandardError or StandardOutput] ? [promptLog]
+            : Outputs.Except([StandardError, StandardOutput]);
+        return LogOutput.Open(Level, outputs.Select(output => output switch
         {
-            if (output is not (StandardError or StandardOutput))
-                builder.AddProvider(new FileLog(output, json));
-        }
-
-        var (toError, toOutput) = (outputs.Contains(StandardError), outputs.Contains(StandardOutput));
-        if (promptLog is not null || !(toError || toOutput))
-            return;
-        builder.AddLutraConsole(IsJson ? LogFormat.Json : LogFormat.Plain, Level);
-        if (mode == NodeMode.Etcd && json is not null)
-            builder.AddConsole(console => console.FormatterName = json.Name).Services.AddSingleton<ConsoleFormatter>(json);
-
-        // The console's logger writes to only one of the two streams.
-        if (toError && toOutput)
-            builder.AddProvider(new FileLog(Console.OpenStandardOutput(), json) { Journal = JournalStream.Output });
-        else if (toOutput)
-            builder.AddConsole(static console => console.LogToStandardErrorThreshold = LogLevel.None);
-    });
+            StandardError => LogOutput.StandardError(style),
+            StandardOutput => LogOutput.StandardOutput(style),
+            _ => new LogOutput(output, style),
+        }));
+    }
 
     private static LogLevel LevelOf(OptionValues values, List<string> errors)
     {
