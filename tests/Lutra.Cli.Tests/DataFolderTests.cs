@@ -93,8 +93,9 @@ public sealed class DataFolderTests : IDisposable
         await (await StartAsync("a")).DisposeAsync();
         Directory.CreateDirectory(Path.Combine(folder, "lost+found"));
 
-        Assert.Equal([("a", false), ("b", true)], FolderTools.FindNodes(folder).Select(node => (node.Label, node.IsInUse)));
-        Assert.Empty(FolderTools.FindNodes(Path.Combine(folder, "missing")));
+        var nodes = FolderTools.NodeFoldersIn(folder).Select(each => FolderTools.ReadNode(each, locks: true));
+        Assert.Equal([("a", false), ("b", true)], nodes.Select(node => (node.Label, node.IsInUse)));
+        Assert.Empty(FolderTools.NodeFoldersIn(Path.Combine(folder, "missing")));
     }
 
     [Theory]

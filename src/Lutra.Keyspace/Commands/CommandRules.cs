@@ -9,17 +9,9 @@ namespace Lutra.Keyspace.Commands;
 /// </summary>
 internal static class CommandRules
 {
-    /// <summary>Null if the command is valid.</summary>
-    public static Refusal? Check(in CommandEnvelope envelope, Command command) => Check(envelope, command, KeyspaceLimits.OperationsMax);
-
     /// <summary>Null if the command is valid under another limit for transactions.</summary>
     internal static Refusal? Check(in CommandEnvelope envelope, Command command, int operationsMax) =>
         CheckEnvelope(envelope, command) ?? Check(command, operationsMax);
-
-    /// <summary>
-    /// Null if the encoded command is not too long. Checked only before proposing: entries in the log are applied whatever their length.
-    /// </summary>
-    public static Refusal? CheckSize(int payloadBytes) => CheckSize(payloadBytes, KeyspaceLimits.CommandBytesMax);
 
     internal static Refusal? CheckSize(int payloadBytes, int bytesMax) => payloadBytes <= bytesMax
         ? null

@@ -9,7 +9,7 @@ namespace Lutra.Keyspace.Model;
 /// </summary>
 internal static class RevisionClock
 {
-    /// <inheritdoc cref="StateImport.RevisionJumpDefault"/>
+    /// <summary>The jump if no clock can be used: more than a cluster writes between a backup and its loss, by etcd's advice.</summary>
     public const long JumpDefault = 1_000_000_000;
 
     /// <inheritdoc cref="StateImport.RevisionMax"/>

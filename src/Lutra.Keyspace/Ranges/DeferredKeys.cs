@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Reads;
 using Lutra.Storage.Tables.Reading;
 
@@ -21,16 +20,12 @@ internal sealed record DeferredKeys(OperationResult Shape, ResultCursor Cursor) 
     };
 
     /// <summary>Returns a collector for its keys. A single key is never too large.</summary>
-    public KeyCollector Collector(long bytesMax, IKeyReceiver? receiver)
-    {
-        receiver?.Begin();
-        return new(Cursor is RangeCursor { IsSingleKey: true } ? long.MaxValue : bytesMax, receiver);
-    }
+    public KeyCollector Collector(long bytesMax) => new(Cursor is RangeCursor { IsSingleKey: true } ? long.MaxValue : bytesMax);
 
     /// <summary>Reads the keys in one slice.</summary>
-    public OperationResult Read(TableView view, long bytesMax = long.MaxValue, IKeyReceiver? receiver = null)
+    public OperationResult Read(TableView view, long bytesMax = long.MaxValue)
     {
-        var keys = Collector(bytesMax, receiver);
+        var keys = Collector(bytesMax);
         for (var budget = long.MaxValue; !Cursor.IsDone;)
             Cursor.Read(view, keys, ref budget, bytesMax);
         return With(keys.Take());

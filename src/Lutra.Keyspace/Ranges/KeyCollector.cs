@@ -5,8 +5,7 @@ namespace Lutra.Keyspace.Ranges;
 
 /// <summary>Copies the keys of a result, for callers that take it as a whole.</summary>
 /// <param name="bytesMax">A larger result is refused.</param>
-/// <param name="receiver">Gets the keys instead, if given.</param>
-internal sealed class KeyCollector(long bytesMax, IKeyReceiver? receiver = null) : IKeySink
+internal sealed class KeyCollector(long bytesMax) : IKeySink
 {
     private readonly ImmutableArray<KeyValue>.Builder keys = ImmutableArray.CreateBuilder<KeyValue>(1);
 
@@ -24,10 +23,8 @@ internal sealed class KeyCollector(long bytesMax, IKeyReceiver? receiver = null)
         HeldBytes += SizeBytes(found);
         if (HeldBytes > bytesMax && !isAlone)
             throw TooLarge(bytesMax);
-        if (receiver is null)
-            keys.Add(new(found.Key.ToArray(), found.Value.ToArray(), new Revision(found.CreateRevision), new Revision(found.ModRevision), found.Version, found.Lease));
-        else
-            receiver.Add(found);
+        keys.Add(new(
+            found.Key.ToArray(), found.Value.ToArray(), new(found.CreateRevision), new(found.ModRevision), found.Version, found.Lease));
         return true;
     }
 
@@ -35,7 +32,6 @@ internal sealed class KeyCollector(long bytesMax, IKeyReceiver? receiver = null)
     {
         HeldBytes = 0;
         keys.Clear();
-        receiver?.Begin();
     }
 
     public ImmutableArray<KeyValue> Take() => keys.DrainToImmutable();

@@ -76,7 +76,3 @@ internal sealed class PrefixSizes(int prefixLength, List<NamedUsage> versions)
             .OrderByDescending(one => one.Inside.Total.Bytes)];
     }
 }
-
-/// <summary>What the keys with a prefix take of the store.</summary>
-/// <param name="Share">From 0 to 1.</param>
-internal sealed record PrefixSize(ReadOnlyMemory<byte> Prefix, double Share);

@@ -15,20 +15,11 @@ namespace Lutra.Keyspace.Snapshots;
 /// </summary>
 internal static class StateImport
 {
-    /// <summary>The jump if no clock can be used: more than a cluster writes between a backup and its loss, by etcd's advice.</summary>
-    public const long RevisionJumpDefault = RevisionClock.JumpDefault;
-
     /// <summary>Keeps revisions exact in JSON after many restores.</summary>
     public const long RevisionJumpMax = 1L << 48;
 
     /// <summary>Leaves space for further jumps.</summary>
     public const long RevisionMax = RevisionClock.RevisionMax;
-
-    /// <summary>Creates the tables in a folder without any; they are durable on return.</summary>
-    /// <param name="keyCountMax">At least the number of entries.</param>
-    /// <returns>The first revision of the new cluster.</returns>
-    public static Revision Write(ISnapshotEntries entries, IFiles files, long keyCountMax, long revisionJump) =>
-        Write(entries, files, keyCountMax, (long?)revisionJump);
 
     /// <param name="jump">Null: the revision follows the <see cref="RevisionClock"/> when the new cluster is created.</param>
     /// <returns>The revision of the tables.</returns>

@@ -66,24 +66,17 @@ internal sealed class KeyspaceView : IDisposable
     /// </summary>
     /// <param name="responseBytesMax">The most memory for the response, counting <see cref="KeyspaceLimits.KeyValueOverheadBytes"/> for
     /// each key.</param>
-    /// <param name="receiver">Gets the keys, and the result has none; null: the result has them.</param>
-    public RangeResult Range(RangeOperation range, long responseBytesMax = KeyspaceLimits.ResponseBytesMax, IKeyReceiver? receiver = null)
+    public RangeResult Range(RangeOperation range, long responseBytesMax = KeyspaceLimits.ResponseBytesMax)
     {
         ArgumentNullException.ThrowIfNull(range);
         Refusal.ThrowIf(Commands.OperationRules.Check(range));
-        return (RangeResult)Reads.Open(range).Read(tables, responseBytesMax, receiver);
+        return (RangeResult)Reads.Open(range).Read(tables, responseBytesMax);
     }
 
     /// <inheritdoc cref="DeferredKeys.Resolve"/>
     internal OperationResult Resolve(OperationResult result) => DeferredKeys.Resolve(result, tables);
 
-    /// <summary>
-    /// Reads the changes from <paramref name="from"/> on. Throws <see cref="LutraException"/> if some of them were compacted. Dispose the
-    /// reader before this view.
-    /// </summary>
-    public ChangeReader ChangesFrom(Revision from) => ChangesFrom(new ChangePosition(from.Value));
-
-    /// <inheritdoc cref="ChangesFrom(Revision)"/>
+    /// <summary>Reads changes. Throws <see cref="LutraException"/> if some were compacted. Dispose the reader before this view.</summary>
     /// <param name="from">The first change.</param>
     /// <param name="floor">From <see cref="FloorWith"/>; null for the compacted revision.</param>
     internal ChangeReader ChangesFrom(ChangePosition from, long? floor = null)
@@ -153,13 +146,6 @@ internal sealed class KeyspaceView : IDisposable
 
     /// <summary>A sample of the versions in some ranges.</summary>
     internal PrefixSizes SizesOf(IReadOnlyList<KeyRange> ranges) => PrefixSizes.Of(tables, prefixLength: 0, ranges);
-
-    /// <summary>Estimates which folders take the most space, history included, the largest first.</summary>
-    public IReadOnlyList<PrefixSize> LargestPrefixes(int countMax)
-    {
-        var sizes = SizesOf([KeyRange.All]);
-        return [.. sizes.Largest(withKeys: false, countMax).Select(one => new PrefixSize(one.Name, one.Usage.Bytes / sizes.Total.Bytes))];
-    }
 
     /// <summary>
     /// A hash of the whole state: equal on all nodes that applied the same entries, no matter what is flushed or merged. Reads everything

@@ -43,9 +43,6 @@ internal sealed class CallerNode : ILutraClient
 
     public Revision CompactRevision => path.Node.CompactRevision;
 
-    /// <inheritdoc cref="LutraNode.Alarms"/>
-    public ImmutableArray<Alarm> Alarms => path.Node.Alarms;
-
     public ILutraUsers Users => new CallerUsers(path.WaitingIfInside());
 
     public ILutraHistory History => new CallerHistory(path.WaitingIfInside(), this);
@@ -94,13 +91,6 @@ internal sealed class CallerNode : ILutraClient
         RangeOperation range, ReadOptions options = default, CancellationToken cancellationToken = default) =>
         RunAsync(new(range, Client, options), OperationRunner.RangeAsync, cancellationToken);
 
-    /// <summary>
-    /// Gives the keys to <paramref name="receiver"/>; the result has none. If this throws, what the receiver got is void.
-    /// </summary>
-    public ValueTask<RangeResult> ReadKeysAsync(
-        RangeOperation range, ReadOptions options, IKeyReceiver receiver, CancellationToken cancellationToken) =>
-        RunAsync(new(range, Client, options, Receiver: receiver), OperationRunner.RangeAsync, cancellationToken);
-
     public ValueTask<GrantLeaseResult> GrantLeaseAsync(long ttlSeconds, long lease = 0, CancellationToken cancellationToken = default) =>
         GrantLeaseAsync(ttlSeconds, lease, isBound: false, cancellationToken);
 
@@ -145,34 +135,15 @@ internal sealed class CallerNode : ILutraClient
     /// <summary>Throws if the caller may not watch the range.</summary>
     public void CheckWatch(KeyRange range) => PathFor("watch", range).AuthorizeRead(range);
 
-    /// <inheritdoc cref="LutraNode.OpenWatch"/>
-    public NodeWatch OpenWatch(WatchOperation watch, Action signal) => new(OpenWatchReader(watch, () =>
-    {
-        try
-        {
-            signal();
-        }
-        catch (Exception failure)
-        {
-            // This may be the applier's thread, on which an exception stops the node.
-            path.Node.Log(new NodeEvent(NodeEventLevel.Warning, $"The signal of a watch threw an exception: {failure.Message}"));
-        }
-    }));
-
-    /// <inheritdoc cref="LutraNode.HashOfRevisions"/>
-    public RevisionHashResult HashOfRevisions(Revision revision)
-    {
-        CheckRoot();
-        using var request = new HashRequest(path.Node.Host, revision);
-        return request.Run();
-    }
-
     public IAsyncEnumerable<ReadOnlyMemory<byte>> SnapshotAsync(
         ReadOptions options = default, CancellationToken cancellationToken = default) =>
         DownloadAsync(
             RequestKind.Read(options, Access.Root), (host, token) => host.Snapshots.StreamAsync(Client, options, token), cancellationToken);
 
-    /// <inheritdoc cref="LutraNode.EtcdSnapshotAsync"/>
+    /// <summary>
+    /// The whole store at one revision, history included, as an etcd snapshot file. Reads everything twice; the first pass happens before
+    /// the first piece. Does not block writes.
+    /// </summary>
     public IAsyncEnumerable<EtcdSnapshotPiece> EtcdSnapshotAsync(
         ReadOptions options = default, CancellationToken cancellationToken = default) =>
         DownloadAsync(
@@ -299,7 +270,9 @@ internal sealed class CallerNode : ILutraClient
             (host, caller) => UsageRequest.RunAsync(host, path.Node.Auth, caller, Client, prefix, entriesMax, cancellationToken),
             cancellationToken);
 
-    /// <summary>Like <see cref="HashOfRevisions"/>, in slices that take turns with other clients.</summary>
+    /// <summary>
+    /// etcd's hash of all versions up to <paramref name="revision"/> (none: the newest), read in slices that take turns with other clients.
+    /// </summary>
     internal async Task<RevisionHashResult> HashOfRevisionsAsync(Revision revision, CancellationToken cancellationToken)
     {
         CheckRoot();

@@ -8,20 +8,17 @@ internal sealed class Compactor : IDisposable
 {
     private readonly CancellationTokenSource stop = new();
     private readonly CallerNode node;
-    private readonly TimeProvider time;
+    private readonly TimeProvider time = TimeProvider.System;
     private readonly Action<NodeEvent>? log;
     private readonly string reason;
 
     /// <param name="revisionAt">Given the time since the start, returns the revision to compact up to, or 0.</param>
     /// <param name="reason">Ends the log message.</param>
-    private Compactor(
-        CallerNode node, TimeSpan interval, Func<TimeSpan, long> revisionAt, TimeProvider time, Action<NodeEvent>? log, string reason = "")
+    private Compactor(CallerNode node, TimeSpan interval, Func<TimeSpan, long> revisionAt, Action<NodeEvent>? log, string reason = "")
     {
-        (this.node, this.time, this.log, this.reason) = (node, time, log, reason);
-        Stopped = RunAsync(interval, revisionAt);
+        (this.node, this.log, this.reason) = (node, log, reason);
+        _ = RunAsync(interval, revisionAt);
     }
-
-    public Task Stopped { get; }
 
     /// <summary>Null if the node's options limit neither the age nor the number of revisions.</summary>
     /// <param name="expiredRevision">The newest revision that is older than the retention.</param>
@@ -31,17 +28,9 @@ internal sealed class Compactor : IDisposable
         if (options is { HistoryRetention: null, HistoryRetentionRevisions: 0 })
             return null;
         var schedule = new CompactionSchedule(options.HistoryRetention, options.HistoryRetentionRevisions);
-        return OnSchedule(node, schedule, _ => expiredRevision(), TimeProvider.System, log);
-    }
+        return new Compactor(node, schedule.CheckInterval, RevisionAt, log);
 
-    /// <summary>For a retention that is not in the node's options. Its first period begins now.</summary>
-    /// <param name="retention">The period to keep; null: keep <paramref name="revisions"/>.</param>
-    public static Compactor Start(CallerNode node, TimeSpan? retention, long revisions, TimeProvider time, Action<NodeEvent>? log)
-    {
-        var timeline = retention is { } period ? new RevisionTimeline(period) : null;
-        timeline?.Advance(0, node.Revision.Value);
-        return OnSchedule(
-            node, new(retention, revisions), now => timeline?.Advance((long)now.TotalMilliseconds, node.Revision.Value) ?? 0, time, log);
+        long RevisionAt(TimeSpan now) => IsLeader(node) ? schedule.NextCompaction(now, node.Revision.Value, expiredRevision()) : 0;
     }
 
     /// <summary>Null if the node's options do not limit the size of the history.</summary>
@@ -51,23 +40,11 @@ internal sealed class Compactor : IDisposable
         if (node.Options is not { HistoryRetentionBytes: > 0 } options)
             return null;
         return new Compactor(
-            node, options.Tuning.HistoryCheckInterval, _ => IsLeader(node) ? excessRevision() : 0, TimeProvider.System, log,
+            node, options.Tuning.HistoryCheckInterval, _ => IsLeader(node) ? excessRevision() : 0, log,
             $", because the history exceeded {options.Names[OptionTable.AutoCompactionSize]}");
     }
 
     public void Dispose() => stop.Cancel();
-
-    private static Compactor OnSchedule(
-        CallerNode node, CompactionSchedule schedule, Func<TimeSpan, long> expiredRevisionAt, TimeProvider time, Action<NodeEvent>? log)
-    {
-        return new Compactor(node, schedule.CheckInterval, RevisionAt, time, log);
-
-        long RevisionAt(TimeSpan now)
-        {
-            var expired = expiredRevisionAt(now);
-            return IsLeader(node) ? schedule.NextCompaction(now, node.Revision.Value, expired) : 0;
-        }
-    }
 
     private static bool IsLeader(CallerNode node) => node.Standing is { Role: NodeRole.Leader };
 

@@ -3,14 +3,11 @@ using Lutra.Abstractions.Coordination;
 using Lutra.Abstractions.Failures;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Model;
-using Lutra.Keyspace.Reads;
 using Lutra.Node;
 using Lutra.Node.Admission;
 using Lutra.Node.Api;
 using Lutra.Node.Api.Calls;
-using Lutra.Node.Api.Handlers;
 using Lutra.Node.Api.Host;
-using Lutra.Node.Api.Results;
 using Lutra.Node.Model;
 using Lutra.Node.Model.Options;
 using Lutra.Node.Model.Reports;
@@ -215,49 +212,13 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     public IAsyncEnumerable<WatchBatch> WatchAsync(WatchOperation watch, CancellationToken cancellationToken = default) =>
         EmbeddedWatch.RunAsync(Lifecycle, Clients.Embedded, watch, cancellationToken);
 
-    /// <summary>
-    /// Watches a range like <see cref="WatchAsync"/>, starting at this node's current state, for callers that poll. Throws <see
-    /// cref="LutraException"/> if the watch cannot start.
-    /// </summary>
-    /// <param name="signal">Called when there may be something to take, from any thread and under a lock: it must return at once.</param>
-    internal NodeWatch OpenWatch(WatchOperation watch, Action signal) => inside.OpenWatch(watch, signal);
-
-    /// <summary>
-    /// etcd's hash of all versions up to <paramref name="revision"/> (none: the newest) as this node stores them. Nodes with the same
-    /// revision and the same compact revision have the same hash. Reads all versions on the caller's thread. Throws
-    /// <see cref="LutraException"/>: compacted, future revision.
-    /// </summary>
-    internal RevisionHashResult HashOfRevisions(Revision revision) => inside.HashOfRevisions(revision);
-
-    /// <summary>
-    /// The prefixes that take the most space on this node, history included, the largest first. Estimated from a sample, which is read on
-    /// the caller's thread.
-    /// </summary>
-    internal IReadOnlyList<PrefixSize> LargestPrefixes(int countMax)
-    {
-        using var view = Host.PinDetached();
-        return Host.Damage.Read((view, countMax), static asked => asked.view.LargestPrefixes(asked.countMax));
-    }
-
     /// <inheritdoc/>
     public IAsyncEnumerable<ReadOnlyMemory<byte>> SnapshotAsync(
         ReadOptions options = default, CancellationToken cancellationToken = default) =>
         inside.SnapshotAsync(options, cancellationToken);
 
-    /// <summary>
-    /// The whole store at one revision, history included, as an etcd snapshot file. Reads everything twice; the first pass happens before
-    /// the first piece. Does not block writes.
-    /// </summary>
-    /// <exception cref="LutraException">The node is overloaded or unavailable.</exception>
-    internal IAsyncEnumerable<EtcdSnapshotPiece> EtcdSnapshotAsync(
-        ReadOptions options = default, CancellationToken cancellationToken = default) =>
-        inside.EtcdSnapshotAsync(options, cancellationToken);
-
     /// <summary>When this node last sent a whole snapshot; null: none is known.</summary>
     public DateTimeOffset? LastSnapshot => Host.Snapshots.Record.Whole;
-
-    /// <summary>When a snapshot of this node last ended before it was whole; null: none since the last whole one.</summary>
-    internal DateTimeOffset? LastUnfinishedSnapshot => Host.Snapshots.Record.CutOff;
 
     /// <inheritdoc/>
     public ValueTask<NodeStatus> StatusAsync(CancellationToken cancellationToken = default) => inside.StatusAsync(cancellationToken);
@@ -313,9 +274,6 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     /// <param name="proof">What the client certificate proved; <see cref="PeerProof.Anybody"/> without TLS.</param>
     internal Task AcceptPeerAsync(Stream connection, string remote, PeerProof proof) => Host.AcceptPeerAsync(connection, remote, proof);
 
-    /// <summary>Closes all peer connections. A web server that shuts down would otherwise wait for those that it upgraded.</summary>
-    internal void HangUpPeers() => Running?.HangUpPeers();
-
     /// <summary>Hands leadership over, lets running requests finish and closes the folder, within 5 seconds.</summary>
     public Task StopAsync() => StopAsync(NodeHost.DrainMillis);
 
@@ -359,13 +317,6 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     /// <param name="showsData">False for requests that only report about the node: they wait for changes of users alone.</param>
     internal ValueTask CatchUpAsync(bool showsData, CancellationToken cancellationToken = default) =>
         showsData ? Host.CatchUp.WaitAsync(cancellationToken) : Host.CatchUp.WaitForUsersAsync(cancellationToken);
-
-    /// <summary>
-    /// Checks a password and returns the auth revision at which it was valid. Slow on purpose. Throws <see cref="LutraException"/>: login
-    /// failed, overloaded.
-    /// </summary>
-    internal async ValueTask<ulong> CheckPasswordAsync(string name, string password, CancellationToken cancellationToken = default) =>
-        (await Host.Users.CheckPasswordAsync(name, password, Clients.Embedded, cancellationToken).ConfigureAwait(false)).Revision;
 
     /// <summary>
     /// The user of a token, or null if the token is unknown or expired. Waits until this node has applied the entry that granted it. Renews

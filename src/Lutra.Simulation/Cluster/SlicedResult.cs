@@ -34,7 +34,7 @@ internal sealed class SlicedResult(HistoryHold history, CorruptionGuard guard, S
     private void Resolve(OperationResult result, Action<OperationResult> done, Action<LutraException> failed)
     {
         if (result is DeferredKeys deferred)
-            ReadSliceLater(deferred, deferred.Collector(long.MaxValue, receiver: null), done, failed);
+            ReadSliceLater(deferred, deferred.Collector(long.MaxValue), done, failed);
         else if (result is TransactionResult transaction)
             ResolveFrom(transaction, 0, done, failed);
         else

@@ -24,13 +24,8 @@ internal sealed class BoltFile
     /// <summary>Used and free pages.</summary>
     public ulong PageCount => meta.PageCount;
 
-    /// <summary>The length up to the last page; the file may be longer.</summary>
-    public long ImageBytes => (long)meta.PageCount * meta.PageSizeBytes;
-
     /// <summary>The tree of buckets.</summary>
     public BoltTree Top => new(meta.Root, default);
-
-    internal string Path => file.Path;
 
     /// <summary>Whether the file begins like a bbolt file; the rest is not checked.</summary>
     public static bool Recognises(IFile file)

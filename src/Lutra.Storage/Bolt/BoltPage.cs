@@ -22,9 +22,6 @@ internal readonly record struct BoltPage(ulong Number, BoltPageKind Kind, int Co
     /// <summary>The size of an element header, in branch pages (u32 offset, u32 key length, u64 child) and in leaf pages.</summary>
     public const int ElementBytes = 16;
 
-    /// <summary>The largest 16-bit number has another meaning.</summary>
-    public const int CountMax = 65_534;
-
     public void Write(Span<byte> target)
     {
         BinaryPrimitives.WriteUInt64LittleEndian(target, Number);

@@ -42,8 +42,6 @@ internal ref struct ByteReader(ReadOnlyMemory<byte> source)
 
     public UInt128 UInt128() => BinaryPrimitives.ReadUInt128LittleEndian(Take(16));
 
-    public ulong UInt64BigEndian() => BinaryPrimitives.ReadUInt64BigEndian(Take(sizeof(ulong)));
-
     /// <summary>Only the shortest encoding is accepted, so that equal values have equal bytes.</summary>
     public ulong Varint() => (uint)position < (uint)span.Length && span[position] < 0x80 ? span[position++] : LongVarint();
 

@@ -64,8 +64,6 @@ internal sealed class ByteWriter(int capacityBytes = 256, bool isPooled = false)
 
     public void UInt64BigEndian(ulong value) => BinaryPrimitives.WriteUInt64BigEndian(Reserved(sizeof(ulong)), value);
 
-    public void UInt32BigEndian(uint value) => BinaryPrimitives.WriteUInt32BigEndian(Reserved(sizeof(uint)), value);
-
     public void Varint(ulong value)
     {
         Reserve(ByteReader.VarintBytesMax);

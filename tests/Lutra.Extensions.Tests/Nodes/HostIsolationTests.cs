@@ -86,20 +86,6 @@ public sealed class HostIsolationTests
     }
 
     [Fact]
-    public async Task A_watch_whose_signal_throws_does_not_stop_the_node()
-    {
-        await using var node = await LutraNode.StartInMemoryAsync();
-        var signals = 0;
-        using var watch = node.OpenWatch(
-            new WatchOperation(KeyRange.All), () => throw new InvalidOperationException($"{Interlocked.Increment(ref signals)}"));
-        await Poll.UntilAsync(() => watch.TryTake() is null);
-        await node.PutAsync("name", "otter");
-        await Poll.UntilAsync(() => Volatile.Read(ref signals) > 0);
-        await node.PutAsync("name", "beaver");
-        Assert.False(node.Stopped.IsCompleted);
-    }
-
-    [Fact]
     [CheckTier]
     public async Task A_callback_of_a_lost_lease_does_not_hold_the_host_beyond_its_overtime()
     {

@@ -70,7 +70,7 @@ public sealed class ShortageTests : IDisposable
             await single.PutAsync("the first value that is compressed", new string('x', 1000));
 
             // They dial again and again until the leader has given up, and log that.
-            Array.ForEach(nodes, node => node.HangUpPeers());
+            Array.ForEach(nodes, node => node.Host.HangUpPeers());
             await Poll.UntilAsync(() => nodes.All(node => node.TimeWithoutLeader > TimeSpan.Zero || node.Stopped.IsCompleted));
         }
         finally

@@ -24,7 +24,7 @@ internal sealed class CommandTarget : FuzzTarget
         var (envelope, command) = CommandCodec.Decode(input);
         CommandCodec.ReadProposal(input);
         CommandCodec.StampTime(input, 1);
-        if (command is RetiredCommand || CommandRules.Check(envelope, command) is not null)
+        if (command is RetiredCommand || CommandRules.Check(envelope, command, KeyspaceLimits.OperationsMax) is not null)
             return;
         var written = CommandCodec.Encode(envelope, command);
         var again = CommandCodec.Decode(written);

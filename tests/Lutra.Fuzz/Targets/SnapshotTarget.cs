@@ -84,7 +84,7 @@ internal sealed class SnapshotTarget : FuzzTarget
         }
 
         using var again = new SnapshotReader(file);
-        StateImport.Write(again, files, keyCountMax: 1000, StateImport.RevisionJumpDefault);
+        StateImport.Write(again, files, keyCountMax: 1000, RevisionClock.JumpDefault);
     }
 
     public override bool IsDeclared(Exception exception) => exception is DiskException or LutraException;

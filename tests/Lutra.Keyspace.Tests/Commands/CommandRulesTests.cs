@@ -45,7 +45,7 @@ public sealed class CommandRulesTests
     [InlineData(KeyspaceLimits.CommandBytesMax, true)]
     [InlineData(KeyspaceLimits.CommandBytesMax + 1, false)]
     public void F01_F02_requests_have_a_size_limit_that_is_checked_before_they_are_proposed(int length, bool fits) =>
-        Assert.Equal(fits, CommandRules.CheckSize(length) is null);
+        Assert.Equal(fits, CommandRules.CheckSize(length, KeyspaceLimits.CommandBytesMax) is null);
 
     [Fact]
     public void A_put_cannot_both_keep_and_set_the_value_or_the_lease()
@@ -153,7 +153,7 @@ public sealed class CommandRulesTests
     public void Only_writes_and_compactions_take_an_idempotency_key()
     {
         var write = new WriteCommand(Put("k"));
-        static LutraError? Check(string? key, Command command) => CommandRules.Check(new CommandEnvelope(default, 0, key), command)?.Error;
+        static LutraError? Check(string? key, Command command) => CommandRules.Check(new CommandEnvelope(default, 0, key), command, KeyspaceLimits.OperationsMax)?.Error;
 
         Assert.Null(Check(null, write));
         Assert.Null(Check("k", write));

@@ -162,7 +162,7 @@ public sealed class CompressionTests
         var command = new WriteCommand(new TransactionOperation([], [.. puts], []));
         var payload = CommandCodec.Encode(default, command, KeyspaceLimits.FeatureLevel, out var uncompressedBytes);
 
-        Assert.NotNull(CommandRules.CheckSize(uncompressedBytes));
+        Assert.NotNull(CommandRules.CheckSize(uncompressedBytes, KeyspaceLimits.CommandBytesMax));
         Assert.Contains("exceed", Assert.Throws<FormatException>(() => CommandCodec.Decode(payload)).Message, StringComparison.Ordinal);
     }
 

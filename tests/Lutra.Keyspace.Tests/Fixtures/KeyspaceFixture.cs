@@ -101,16 +101,10 @@ internal sealed class KeyspaceFixture : IDisposable
 
     public AppliedEntry Compact(long revision) => Do(new CompactCommand(new Revision(revision)));
 
-    /// <summary>Reads a range in both ways, which must agree.</summary>
     public RangeResult Range(RangeOperation range)
     {
         using var view = Store.Pin();
-        var result = view.Range(range);
-        var received = new ReceivedKeys();
-        var rest = view.Range(range, receiver: received);
-        Assert.Equal(Text.Of(result.KeyValues), Text.Of(received.KeyValues));
-        Assert.Equal((result.Revision, result.Count, result.More, 0), (rest.Revision, rest.Count, rest.More, rest.KeyValues.Length));
-        return result;
+        return view.Range(range);
     }
 
     public string Get(string key, long revision = 0) => Text.Of(Range(Text.Get(key, revision)).KeyValues.SingleOrDefault());

@@ -1,6 +1,7 @@
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Following;
 using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
 using Lutra.Keyspace.Tests.Snapshots.Etcd;
 using Lutra.Storage.Tables;
 
@@ -70,7 +71,7 @@ internal sealed class Follower : IDisposable
     public void Stream(KeyspaceFixture source, int changesMax = FollowRules.ItemsMax)
     {
         using var view = source.Store.Pin();
-        using var changes = view.ChangesFrom(new Revision(Revision + 1));
+        using var changes = view.ChangesFrom(new ChangePosition(Revision + 1));
         var (assembler, commands) = (new RevisionAssembler(), new ChangeCommands(Session, Revision, changesMax));
         for (; changes.Revision.Value > 0; changes.Next())
         {

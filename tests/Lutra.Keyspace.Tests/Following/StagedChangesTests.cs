@@ -1,5 +1,6 @@
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Reads;
 using Lutra.Keyspace.Snapshots;
 using Lutra.Keyspace.Tests.Snapshots.Etcd;
 using static Lutra.Keyspace.Tests.Following.FollowCopyTests;
@@ -43,7 +44,7 @@ public sealed class StagedChangesTests
             Assert.Equal(store.Store.Counts.Keys, ImageOf(store).Versions);
             var put = store.Put("new").Revision;
             using var after = store.Store.Pin();
-            using var changes = after.ChangesFrom(after.CompactRevision);
+            using var changes = after.ChangesFrom(new ChangePosition(after.CompactRevision.Value));
             Assert.Equal(put, changes.Revision);
         }
 

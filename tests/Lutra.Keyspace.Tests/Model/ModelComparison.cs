@@ -1,5 +1,6 @@
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Layout;
+using Lutra.Keyspace.Reads;
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
 
@@ -213,7 +214,7 @@ internal sealed class ModelComparison(TableOptions options) : IDisposable
     {
         List<string> events = [];
         using var view = fixture.Store.Pin();
-        using var changes = view.ChangesFrom(new Revision(Math.Max(1, model.Floor)));
+        using var changes = view.ChangesFrom(new ChangePosition(Math.Max(1, model.Floor)));
         for (; changes.Revision.Value > 0; changes.Next())
         {
             var change = changes.Read(withPrevious: true);

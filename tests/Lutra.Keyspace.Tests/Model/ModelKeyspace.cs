@@ -1,4 +1,5 @@
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Reads;
 
 namespace Lutra.Keyspace.Tests.Model;
@@ -27,7 +28,7 @@ internal sealed class ModelKeyspace
     public string Apply(CommandEnvelope envelope, Command command)
     {
         timeMillis = Math.Max(timeMillis, envelope.TimeMillis);
-        if (CommandRules.Check(envelope, command) is { } invalid)
+        if (CommandRules.Check(envelope, command, KeyspaceLimits.OperationsMax) is { } invalid)
             return ResultText.Of(invalid);
         if (envelope.IdempotencyKey is { } key)
             return WithKey(key, command);

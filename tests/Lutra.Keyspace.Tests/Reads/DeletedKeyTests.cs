@@ -150,7 +150,7 @@ public sealed class DeletedKeyTests
         using var view = store.Store.Pin();
         using var tables = store.Tables.Pin();
         var read = view.Reads.Open(range);
-        var keys = read.Collector(long.MaxValue, receiver: null);
+        var keys = read.Collector(long.MaxValue);
         var cost = CostOf(read.Cursor, tables, keys);
         Assert.Equal(expected, keys.Take().Select(found => Text.From(found.Key)).SingleOrDefault());
         return cost;

@@ -27,7 +27,7 @@ public sealed class MetadataTests
 
         Assert.Equal(1, fixture.Range(Text.Get("p/a") with { CountOnly = true }).Count);
         using var view = fixture.Store.Pin();
-        Assert.Equal("p/"u8, Assert.Single(view.LargestPrefixes(5)).Prefix.Span);
+        Assert.Equal("p/"u8, Assert.Single(view.SizesOf([KeyRange.All]).Largest(withKeys: false, 5)).Name.Span);
         Assert.Throws<DamagedFileException>(() => fixture.Get("p/a"));
     }
 

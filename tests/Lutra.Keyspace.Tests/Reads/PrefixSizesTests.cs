@@ -21,11 +21,12 @@ public sealed class PrefixSizesTests
         }
 
         using var view = fixture.Store.Pin();
-        var found = view.LargestPrefixes(5);
-        Assert.Equal(["/apps/mail/", "/apps/news/"], found.Select(one => Encoding.UTF8.GetString(one.Prefix.Span)));
-        Assert.InRange(found[0].Share, 0.65, 0.85);
-        Assert.InRange(found[1].Share, 0.15, 0.35);
-        Assert.Single(view.LargestPrefixes(1));
+        var sizes = view.SizesOf([KeyRange.All]);
+        var found = sizes.Largest(withKeys: false, 5).ToArray();
+        Assert.Equal(["/apps/mail/", "/apps/news/"], found.Select(one => Encoding.UTF8.GetString(one.Name.Span)));
+        Assert.InRange(found[0].Usage.Bytes / sizes.Total.Bytes, 0.65, 0.85);
+        Assert.InRange(found[1].Usage.Bytes / sizes.Total.Bytes, 0.15, 0.35);
+        Assert.Single(sizes.Largest(withKeys: false, 1));
     }
 
     [Fact]
@@ -33,6 +34,6 @@ public sealed class PrefixSizesTests
     {
         using var fixture = new KeyspaceFixture();
         using var view = fixture.Store.Pin();
-        Assert.Empty(view.LargestPrefixes(5));
+        Assert.Empty(view.SizesOf([KeyRange.All]).Largest(withKeys: false, 5));
     }
 }

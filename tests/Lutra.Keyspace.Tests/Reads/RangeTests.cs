@@ -1,4 +1,5 @@
 using Lutra.Keyspace.Model;
+using Lutra.Keyspace.Reads;
 using static Lutra.Keyspace.Tests.Text;
 
 namespace Lutra.Keyspace.Tests;
@@ -49,7 +50,7 @@ public sealed class RangeTests : IDisposable
         fixture.Put("k", "4");
         fixture.Compact(10);
         using var view = fixture.Store.Pin();
-        using var changes = view.ChangesFrom(new Revision(10));
+        using var changes = view.ChangesFrom(new ChangePosition(10));
         Assert.Null(changes.Read(withPrevious: true).Previous);
         changes.Next();
         Assert.Equal("k=3 8/10/3", Of(changes.Read(withPrevious: true).Previous));

@@ -1,4 +1,5 @@
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Reads;
 using Lutra.Raft;
 
 namespace Lutra.Keyspace.Tests.Snapshots;
@@ -49,10 +50,10 @@ public sealed class SnapshotTests
         Assert.Equal(taken + 1000, restored.Store.CompactRevision.Value);
         using var view = restored.Store.Pin();
         // Clients that watched or read the old cluster beyond the snapshot are told.
-        Assert.Equal(LutraError.Compacted, Assert.Throws<LutraException>(() => view.ChangesFrom(new Revision(taken + 20))).Error);
+        Assert.Equal(LutraError.Compacted, Assert.Throws<LutraException>(() => view.ChangesFrom(new ChangePosition(taken + 20))).Error);
         Assert.Equal(LutraError.Compacted, Assert.Throws<LutraException>(() => view.Range(Text.Get("a", taken))).Error);
         Assert.Equal("a=new 2/3/2", Text.Of(view.Range(Text.Get("a", taken + 1000)).KeyValues));
-        using var changes = view.ChangesFrom(new Revision(taken + 1000));
+        using var changes = view.ChangesFrom(new ChangePosition(taken + 1000));
     }
 
     [Fact]

@@ -1,3 +1,5 @@
+using Lutra.Keyspace.Model;
+using Lutra.Node.Api.Results;
 using Lutra.Node.Backup.Format;
 using Lutra.Node.Model.Options;
 using Lutra.Node.Tests.Backup;
@@ -51,7 +53,7 @@ public sealed class LongWorkTests : IDisposable
         await Poll.UntilAsync(() => tables.Durable.Index >= applied);
 
         await using var snapshot = node.SnapshotAsync().GetAsyncEnumerator();
-        await using var etcdSnapshot = node.EtcdSnapshotAsync().GetAsyncEnumerator();
+        await using var etcdSnapshot = node.As(Caller.Inside).EtcdSnapshotAsync().GetAsyncEnumerator();
         Assert.True(await snapshot.MoveNextAsync());
         Assert.True(await etcdSnapshot.MoveNextAsync());
 
@@ -61,7 +63,7 @@ public sealed class LongWorkTests : IDisposable
             var refusals = tables.Cache.Refusals.Value;
             var misses = tables.Cache.Misses.Value;
             node.HashOfRevisions(default);
-            node.LargestPrefixes(1);
+            UsageRequest.SizesOf(node.Host, [KeyRange.All]);
             Assert.InRange(tables.Cache.Misses.Value - misses, 100, long.MaxValue);
             return tables.Cache.Refusals.Value == refusals;
         });

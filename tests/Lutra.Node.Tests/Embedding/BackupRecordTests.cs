@@ -17,13 +17,13 @@ public sealed class BackupRecordTests : IDisposable
             await foreach (var piece in node.SnapshotAsync())
                 break;
             Assert.Null(node.LastSnapshot);
-            Assert.NotNull(node.LastUnfinishedSnapshot);
+            Assert.NotNull(node.Host.Snapshots.Record.CutOff);
 
             await foreach (var piece in node.SnapshotAsync())
                 Assert.NotEqual(0, piece.Length);
             last = node.LastSnapshot;
             Assert.NotNull(last);
-            Assert.Null(node.LastUnfinishedSnapshot);
+            Assert.Null(node.Host.Snapshots.Record.CutOff);
         }
 
         await using var restarted = await StartAsync();

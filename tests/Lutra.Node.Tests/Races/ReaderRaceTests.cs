@@ -1,3 +1,4 @@
+using Lutra.Keyspace.Model;
 using Lutra.Node.Model.Options;
 using Lutra.Storage.Tables;
 
@@ -155,11 +156,11 @@ public sealed class ReaderRaceTests : IAsyncLifetime
         () =>
         {
             var expected = new ExpectedWatch(script, watch, watch.From.Value, () => Compacted);
-            using var open = node.OpenWatch(watch, signal: () => { });
+            using var open = node.As(Caller.Inside).OpenWatchReader(watch, signal: () => { });
             for (var turn = 1; expected.Next <= last; turn++)
             {
                 failed.Token.ThrowIfCancellationRequested();
-                if (open.Progress() is { Value: > 0 } progress)
+                if (open.Watcher.Progress() is { Value: > 0 } progress)
                     expected.Reached(progress);
                 if (open.TryTake() is { } batch)
                 {

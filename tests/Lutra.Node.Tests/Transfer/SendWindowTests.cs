@@ -5,7 +5,7 @@ namespace Lutra.Node.Tests.Transfer;
 /// <summary>Which chunks a request releases, with two files of 25 and 40 bytes, chunks of 10 bytes and a window of four.</summary>
 public sealed class SendWindowTests
 {
-    private readonly SendWindow window = new([25, 40], chunkBytes: 10, startMillis: 0);
+    private readonly SendWindow window = new([25, 40], chunkBytes: 10, startMillis: 0, chunksMax: 4);
 
     public SendWindowTests() => Assert.Equal("0:0 0:10 0:20 1:0", Request(0, 0, nowMillis: 0));
 
@@ -53,7 +53,7 @@ public sealed class SendWindowTests
 
     private string Request(int file, long offsetBytes, long nowMillis, bool isLinkBusy = false, long? deliveredMillis = null)
     {
-        window.Acknowledge(file, offsetBytes, windowChunks: 4, isLinkBusy, deliveredMillis ?? nowMillis, nowMillis);
+        window.Acknowledge(file, offsetBytes, isLinkBusy, deliveredMillis ?? nowMillis, nowMillis);
         List<string> sent = [];
         while (window.TakeChunk() is { } chunk)
             sent.Add($"{chunk.File}:{chunk.OffsetBytes}");

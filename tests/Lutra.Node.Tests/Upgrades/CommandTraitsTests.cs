@@ -139,7 +139,7 @@ public sealed class CommandTraitsTests
 
     [Fact]
     public void Every_command_has_rules_that_its_example_passes() =>
-        Assert.All(Table, row => Assert.Null(CommandRules.Check(default, row.Command)));
+        Assert.All(Table, row => Assert.Null(CommandRules.Check(default, row.Command, KeyspaceLimits.OperationsMax)));
 
     [Fact]
     public void Every_command_is_read_back() => Assert.All(Encodable, row =>
@@ -204,7 +204,7 @@ public sealed class CommandTraitsTests
         Assert.All(new Command[] { new Undeclared(), new UndeclaredAuth(), new UndeclaredFollow() }, command =>
         {
             Assert.Throws<ArgumentException>(() => new FeatureGate(KeyspaceLimits.FeatureLevel).Admit(command));
-            Assert.Throws<ArgumentException>(() => CommandRules.Check(default, command));
+            Assert.Throws<ArgumentException>(() => CommandRules.Check(default, command, KeyspaceLimits.OperationsMax));
         });
 
     [Fact]

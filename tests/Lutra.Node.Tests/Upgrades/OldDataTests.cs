@@ -111,7 +111,7 @@ public sealed class OldDataTests : IDisposable
         await ExtractAsync(release);
         var recovered = Path.Combine(folder, "recovered");
         using (var survivors = FolderTools.OpenSurvivors([.. Directory.GetDirectories(Path.Combine(folder, "cluster")).Order()]))
-            FolderTools.Recover(survivors, recovered, revisionJump: 1000, _ => { });
+            FolderTools.Recover(survivors, new RestoreOptions { Directory = recovered, RevisionJump = 1000 }, _ => { });
         await AssertAllDataAsync(recovered, Path.GetFileName(Assert.Single(Directory.GetDirectories(recovered))));
     }
 

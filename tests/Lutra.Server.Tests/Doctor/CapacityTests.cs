@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Lutra.Keyspace.Model;
 
 namespace Lutra.Server.Tests.Doctor;
 
@@ -34,7 +35,7 @@ public sealed class CapacityTests : IDisposable
     public async Task The_doctor_warns_at_four_fifths_of_a_limit()
     {
         await using var node = await StartAsync(new LutraNodeOptions { WatchesMax = 5 });
-        var watches = Enumerable.Range(0, 4).Select(_ => node.OpenWatch(new WatchOperation(KeyRange.All), () => { })).ToList();
+        var watches = Enumerable.Range(0, 4).Select(_ => node.As(Caller.Inside).OpenWatchReader(new WatchOperation(KeyRange.All), () => { })).ToList();
         await Poll.UntilAsync(async () => (await node.StatusAsync()).Warnings.Length > 0);
         var findings = await DoctorFindsAsync(node, "4 watches, and the limit is 5");
         Assert.Contains("client connections, and the limit is 1", findings, StringComparison.Ordinal);

@@ -35,7 +35,7 @@ public sealed class BlockedPoolTests : IAsyncDisposable
         WithBlockedPool(() =>
         {
             var (term, revision) = (nodes.Max(node => node.Standing!.Term), nodes[0].Revision.Value);
-            nodes.ForEach(node => node.HangUpPeers());
+            nodes.ForEach(node => node.Host.HangUpPeers());
             Repeat(() => nodes[0].MoveLeaderAsync().AsTask(), until: () => nodes.TrueForAll(node => node.Standing!.Term > term));
             Repeat(
                 () => nodes[0].PutAsync("name", Incompressible.Text(1_000_000)).AsTask(),

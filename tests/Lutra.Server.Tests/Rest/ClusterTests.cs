@@ -14,7 +14,7 @@ public sealed class ClusterTests
         Assert.Equal(1, status.GetProperty("node_id").GetInt32());
         Assert.Equal("1", status.GetProperty("name").GetString());
         var own = await server.Store.StatusAsync();
-        Assert.Equal(own.Id, status.GetProperty("id").GetString());
+        Assert.Equal(own.Node, status.GetProperty("id").GetString());
         Assert.Equal("Leader", status.GetProperty("state").GetString());
         Assert.Equal("leader", status.GetProperty("role").GetString());
         Assert.True(status.GetProperty("isLeader").GetBoolean());

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
-using Lutra.Server.Diagnostics;
+using Lutra.Server.Logging;
 using Microsoft.Extensions.Logging;
 
 namespace Lutra.Server.Tests.Support;
@@ -9,7 +9,7 @@ namespace Lutra.Server.Tests.Support;
 /// <summary>A real server on a free port with a node in memory, and ways to call it.</summary>
 internal sealed class RunningServer : IAsyncDisposable
 {
-    private static ILoggerFactory WarningsOnly => LoggerFactory.Create(logging => logging.AddLutraConsole(LogFormat.Plain, LogLevel.Warning));
+    private static ILoggerFactory WarningsOnly => LogOutput.Open(LogLevel.Warning, LogOutput.StandardError(LogStyle.Plain));
 
     private RunningServer(LutraServer server, LutraNode store)
     {

@@ -15,7 +15,6 @@ public sealed class ByteReaderTests
         writer.UInt32(0x12345678);
         writer.UInt64(0x123456789abcdef0);
         writer.UInt128(UInt128.MaxValue - 5);
-        writer.UInt64BigEndian(7);
         writer.Varint(ulong.MaxValue);
         writer.Varint(-1L);
         writer.Varint(300ul);
@@ -30,7 +29,6 @@ public sealed class ByteReaderTests
         Assert.Equal(0x12345678u, reader.UInt32());
         Assert.Equal(0x123456789abcdef0ul, reader.UInt64());
         Assert.Equal(UInt128.MaxValue - 5, reader.UInt128());
-        Assert.Equal(7ul, reader.UInt64BigEndian());
         Assert.Equal(ulong.MaxValue, reader.Varint());
         Assert.Equal(-1, reader.VarintSigned());
         Assert.Equal(300, reader.VarintInt32(300));

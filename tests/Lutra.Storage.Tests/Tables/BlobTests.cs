@@ -120,7 +120,8 @@ public sealed class BlobTests
         fixture.Publish();
         fixture.FlushAll();
         using var view = fixture.Store.Pin();
-        var bytes = view.SampleSpace().Where(sample => sample.Key.AsSpan().SequenceEqual("key"u8)).Sum(sample => sample.Bytes);
+        var sample = view.Sample([], null, blocksMax: 512, withOlder: true).Entries;
+        var bytes = sample.Where(entry => entry.Key.AsSpan().SequenceEqual("key"u8)).Sum(entry => entry.Bytes * entry.Weight);
         Assert.InRange(bytes, 90_000, 110_000);
     }
 

@@ -10,9 +10,8 @@ using Lutra.Storage.Tables.Ahead;
 namespace Lutra.Node.Api.Calls;
 
 /// <summary>A range, put, deletion or transaction, and the connection that asks for it.</summary>
-/// <param name="Receiver">Gets the keys of a range instead of the result.</param>
 internal readonly record struct OperationRequest(
-    Operation Operation, ClientAccount Client, ReadOptions Read = default, WriteOptions Write = default, IKeyReceiver? Receiver = null);
+    Operation Operation, ClientAccount Client, ReadOptions Read = default, WriteOptions Write = default);
 
 /// <summary>
 /// Admits and executes operations on keys. It has no state, and runs on the caller's thread or the pool. A <see cref="ResultReader"/> holds
@@ -33,7 +32,7 @@ internal static class OperationRunner
     {
         using var reader = await OpenReadAsync(host, caller, request, cancellationToken).ConfigureAwait(false);
         var bytesMax = host.Options.Tuning.ResponseBytesMax;
-        return (RangeResult)await reader.CollectAsync(bytesMax, request.Receiver, cancellationToken).ConfigureAwait(false);
+        return (RangeResult)await reader.CollectAsync(bytesMax, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Executes a put, deletion or transaction and collects the keys that it returns.</summary>
@@ -82,7 +81,7 @@ internal static class OperationRunner
     {
         using var reader = await OpenAsync(host, caller, request, cancellationToken).ConfigureAwait(false);
         var bytesMax = reader.HasWritten ? long.MaxValue : KeyspaceLimits.ResponseBytesMax;
-        return await reader.CollectAsync(bytesMax, receiver: null, cancellationToken).ConfigureAwait(false);
+        return await reader.CollectAsync(bytesMax, cancellationToken).ConfigureAwait(false);
     }
 
     private static async ValueTask<ResultReader> OpenReadAsync(

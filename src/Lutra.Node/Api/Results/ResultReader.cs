@@ -71,8 +71,8 @@ internal sealed class ResultReader(HistoryHold history, CorruptionGuard damage, 
 
     /// <summary>Returns the result with copies of all its keys.</summary>
     /// <exception cref="LutraException">Too large: they take more than <paramref name="bytesMax"/>.</exception>
-    public ValueTask<OperationResult> CollectAsync(long bytesMax, IKeyReceiver? receiver, CancellationToken cancellationToken) =>
-        CollectAsync(Result, bytesMax, receiver, cancellationToken);
+    public ValueTask<OperationResult> CollectAsync(long bytesMax, CancellationToken cancellationToken) =>
+        CollectAsync(Result, bytesMax, cancellationToken);
 
     public void Dispose()
     {
@@ -81,11 +81,11 @@ internal sealed class ResultReader(HistoryHold history, CorruptionGuard damage, 
         history.Dispose();
     }
 
-    private async ValueTask<OperationResult> CollectAsync(OperationResult result, long bytesMax, IKeyReceiver? receiver, CancellationToken cancellationToken)
+    private async ValueTask<OperationResult> CollectAsync(OperationResult result, long bytesMax, CancellationToken cancellationToken)
     {
         if (result is DeferredKeys deferred)
         {
-            var keys = deferred.Collector(bytesMax - collectedBytes, receiver);
+            var keys = deferred.Collector(bytesMax - collectedBytes);
             await ReadAllAsync(deferred.Cursor, keys, cancellationToken).ConfigureAwait(false);
             collectedBytes += keys.HeldBytes;
             return deferred.With(keys.Take());
@@ -95,7 +95,7 @@ internal sealed class ResultReader(HistoryHold history, CorruptionGuard damage, 
             return result;
         var results = ImmutableArray.CreateBuilder<OperationResult>(transaction.Results.Length);
         foreach (var inner in transaction.Results)
-            results.Add(await CollectAsync(inner, bytesMax, receiver, cancellationToken).ConfigureAwait(false));
+            results.Add(await CollectAsync(inner, bytesMax, cancellationToken).ConfigureAwait(false));
         return transaction with { Results = results.MoveToImmutable() };
     }
 

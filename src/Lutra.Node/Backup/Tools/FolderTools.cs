@@ -30,25 +30,9 @@ internal static class FolderTools
 
     private static long NowMillis => TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>The nodes in a data folder, ordered by id. Reads their identities, so it locks each of them for a moment.</summary>
-    /// <exception cref="IOException">The folder cannot be read.</exception>
-    /// <exception cref="UnauthorizedAccessException">The folder cannot be read.</exception>
-    public static IReadOnlyList<StoredNode> FindNodes(string directory) =>
-        [.. NodeFoldersIn(directory).Select(folder => ReadNode(folder, locks: true))];
-
     /// <summary>Creates a new cluster from the most complete folder.</summary>
-    /// <param name="directory">Contains one folder per node id. The folder of the recovered node must not exist in it, or be empty.</param>
     /// <param name="progress">From 0 to 1.</param>
-    public static RestoredNode Recover(Recovery recovery, string directory, long revisionJump, Action<double> progress) =>
-        Recover(recovery, new RestoreOptions { Directory = directory, RevisionJump = revisionJump }, progress);
-
-    /// <summary>Creates a new cluster from the most complete folder, with a first revision that follows the clock.</summary>
-    /// <param name="directory">Contains one folder per node id. The folder of the recovered node must not exist in it, or be empty.</param>
-    /// <param name="progress">From 0 to 1.</param>
-    public static RestoredNode Recover(Recovery recovery, string directory, Action<double> progress) =>
-        Recover(recovery, new RestoreOptions { Directory = directory }, progress);
-
-    internal static RestoredNode Recover(Recovery recovery, RestoreOptions options, Action<double> progress)
+    public static RestoredNode Recover(Recovery recovery, RestoreOptions options, Action<double> progress)
     {
         var label = recovery.Best?.Label ?? throw new LutraException(LutraError.InvalidArgument, "None of the data directories is usable.");
         var files = new OsFiles(Path.Combine(options.Directory, label));

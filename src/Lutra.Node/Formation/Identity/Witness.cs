@@ -88,9 +88,6 @@ internal sealed class Witness
         && hello.ConfigurationIndex <= raft.ConfigurationIndex
         && hello.Cluster == members.Cluster && Own.IsContradictedBy(hello.Evidence, raft.Term, raft.Last.Index);
 
-    /// <summary>What is on record about another member; the default if nothing is.</summary>
-    public MemberEvidence EvidenceOf(NodeId member) => table.All.FirstOrDefault(known => known.Node == member);
-
     /// <summary>Adopts the evidence of an accepted peer about the other members.</summary>
     public void Merge(IReadOnlyList<MemberEvidence> evidence)
     {

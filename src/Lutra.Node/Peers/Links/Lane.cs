@@ -21,8 +21,6 @@ internal enum Lane
 
 internal static class Lanes
 {
-    public const int Count = 3;
-
     public static Lane Of(PeerFrame frame) => frame switch
     {
         TransferChunkFrame => Lane.Bulk,

@@ -27,7 +27,8 @@ internal sealed class OutgoingTransfer(ulong id, NodeId follower, PinnedTables t
 
     public Configuration Configuration => configuration;
 
-    public SendWindow Window { get; } = new([.. tables.Files.Select(file => file.LengthBytes)], chunkBytes, nowMillis);
+    public SendWindow Window { get; } =
+        new([.. tables.Files.Select(file => file.LengthBytes)], chunkBytes, nowMillis, TransferSender.WindowChunks);
 
     public TransferBeginFrame Begin(Term term) =>
         new(id, term, tables.Applied, configuration, [.. tables.Files.Select(file => new TransferFile(file.Number, file.LengthBytes, file.Checksum))]);

@@ -8,7 +8,7 @@ internal readonly record struct Chunk(int File, long OffsetBytes, int LengthByte
 /// of chunks ahead of it. However slow the link is, a chunk is sent again only if it is still missing after something sent later has
 /// arrived, or after the connection broke. Loop only, except <see cref="TakeChunk"/>.
 /// </summary>
-internal sealed class SendWindow(long[] fileBytes, int chunkBytes, long startMillis)
+internal sealed class SendWindow(long[] fileBytes, int chunkBytes, long startMillis, int chunksMax)
 {
     // More than the interval of repeated requests, between which a chunk may have left the queue unnoticed.
     private const long LostAfterMillis = 1500;
@@ -17,12 +17,11 @@ internal sealed class SendWindow(long[] fileBytes, int chunkBytes, long startMil
     private readonly Queue<(int File, long OffsetBytes)> inFlight = new();
     private (int File, long OffsetBytes) acknowledged;
     private (int File, long OffsetBytes) next;
-    private int chunksMax;
     private long activeMillis = startMillis;
     private bool wasInterrupted;
 
     /// <summary>The receiver has requested something.</summary>
-    public bool HasStarted => chunksMax > 0;
+    public bool HasStarted { get; private set; }
 
     /// <summary>When the receiver last acknowledged more, or when the transfer began.</summary>
     public long ProgressMillis { get; private set; } = startMillis;
@@ -35,10 +34,9 @@ internal sealed class SendWindow(long[] fileBytes, int chunkBytes, long startMil
     public void Interrupt() => wasInterrupted = true;
 
     /// <summary>The receiver has everything before this position. An invalid position is ignored.</summary>
-    /// <param name="windowChunks">How many chunks the receiver can buffer.</param>
     /// <param name="isLinkBusy">Chunks may still be queued on this side of the connection.</param>
     /// <param name="deliveredMillis">What left the queue before this time has arrived.</param>
-    public void Acknowledge(int file, long offsetBytes, int windowChunks, bool isLinkBusy, long deliveredMillis, long nowMillis)
+    public void Acknowledge(int file, long offsetBytes, bool isLinkBusy, long deliveredMillis, long nowMillis)
     {
         if (file < 0 || file > fileBytes.Length || offsetBytes < 0 || offsetBytes >= (file < fileBytes.Length ? fileBytes[file] : 1))
             return;
@@ -57,7 +55,7 @@ internal sealed class SendWindow(long[] fileBytes, int chunkBytes, long startMil
 
             while (inFlight.TryPeek(out var start) && start.CompareTo(acknowledged) < 0)
                 inFlight.Dequeue();
-            chunksMax = windowChunks;
+            HasStarted = true;
         }
     }
 
@@ -66,7 +64,7 @@ internal sealed class SendWindow(long[] fileBytes, int chunkBytes, long startMil
     {
         lock (gate)
         {
-            if (inFlight.Count >= chunksMax || next.File == fileBytes.Length)
+            if (!HasStarted || inFlight.Count >= chunksMax || next.File == fileBytes.Length)
                 return null;
             inFlight.Enqueue(next);
             var leftBytes = fileBytes[next.File] - next.OffsetBytes;

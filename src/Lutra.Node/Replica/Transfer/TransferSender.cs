@@ -122,7 +122,7 @@ internal sealed class TransferSender(
         if (!transfer.Window.HasStarted && transfer == To(from))
             attempts[from] = AttemptsOf(from) + 1;
         silentSince.Remove(from);
-        transfer.Window.Acknowledge(wanted.File, wanted.OffsetBytes, WindowChunks, peers.QueuedChunkBytes(from) > 0, peers.DeliveredMs(from), nowMillis);
+        transfer.Window.Acknowledge(wanted.File, wanted.OffsetBytes, peers.QueuedChunkBytes(from) > 0, peers.DeliveredMs(from), nowMillis);
         Schedule(transfer);
         events.Wake(this);
     }

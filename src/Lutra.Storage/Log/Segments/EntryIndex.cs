@@ -11,8 +11,6 @@ internal sealed class EntryIndex
 
     private readonly List<Point> points = [];
 
-    public bool IsEmpty => points.Count == 0;
-
     public Point this[int at] => points[at];
 
     public int Count => points.Count;

@@ -91,8 +91,6 @@ internal sealed class SlotFile : IDisposable
             file.Sync();
     }
 
-    public void Sync() => file.Sync();
-
     public void Dispose() => file.Dispose();
 
     private long Encode(ReadOnlySpan<byte> newValue)

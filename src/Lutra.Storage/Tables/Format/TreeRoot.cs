@@ -9,8 +9,6 @@ namespace Lutra.Storage.Tables.Format;
 /// <param name="IndexLevels">The number of index blocks on the path to an entry, at least 1.</param>
 internal readonly record struct TreeRoot(BlockHandle Block, int IndexLevels)
 {
-    public const int SizeBytes = BlockHandle.SizeBytes + sizeof(int);
-
     /// <summary>Index blocks have at least two children, except the root of a small tree, so no real tree is deeper.</summary>
     public const int IndexLevelsMax = 40;
 

@@ -167,10 +167,6 @@ internal sealed class TableView : IDisposable
     /// <summary>The approximate size of a full scan.</summary>
     public long EstimatedBytes => Held.EstimatedBytes;
 
-    /// <summary>Keys from everything that is stored, each with the number of bytes that it represents.</summary>
-    public IEnumerable<(byte[] Key, long Bytes)> SampleSpace() =>
-        Sample([], null, blocksMax: 512, withOlder: true).Entries.Select(entry => (entry.Key, (long)(entry.Bytes * entry.Weight)));
-
     /// <inheritdoc cref="SpaceSample.Of"/>
     internal SpaceSample Sample(byte[] from, byte[]? to, int blocksMax, bool withOlder)
     {

@@ -1,15 +1,5 @@
 namespace Lutra.Keyspace.Model;
 
-/// <summary>Takes the keys of a range one by one, as they lie in the tables, so that a large answer needs no object for each.</summary>
-internal interface IKeyReceiver
-{
-    /// <summary>A reading begins. What an earlier one gave is void.</summary>
-    void Begin();
-
-    /// <param name="found">Valid during the call.</param>
-    void Add(in FoundKey found);
-}
-
 /// <summary>The same as <see cref="KeyValue"/>, whose key and value still lie in the tables.</summary>
 internal readonly ref struct FoundKey
 {
