@@ -1,6 +1,7 @@
 using Lutra.Keyspace.Layout;
 using Lutra.Keyspace.Model;
 using Lutra.Raft;
+using Lutra.Storage.Checks;
 using Lutra.Storage.Tables.Reading;
 
 namespace Lutra.Keyspace.Counting;
@@ -37,6 +38,7 @@ internal sealed class KeyCounter(int bucketKeys)
     /// <summary>Older counts are kept for readers with slightly older views.</summary>
     private const int ShownMax = 4;
 
+    private readonly StageOnly applierOnly = new(StageOnly.Applier);
     private readonly Lock buildGate = new();
     private CountBuild? building;
     private CountBuckets? buckets;
@@ -87,6 +89,7 @@ internal sealed class KeyCounter(int bucketKeys)
 
             // The applier records every change since the exchange, which is a fence; the first view must contain the ones before.
             var unseen = Volatile.Read(ref lastChange);
+            RaceWindow.Here();
             using var view = pin();
             if (!build.CanRead(view, unseen))
             {
@@ -112,6 +115,7 @@ internal sealed class KeyCounter(int bucketKeys)
     /// <summary>The entry at <paramref name="index"/> created (1) or deleted (-1) a key. Applier only.</summary>
     public void Changed(ReadOnlySpan<byte> key, int by, ulong index)
     {
+        applierOnly.Check();
         Volatile.Write(ref lastChange, index);
         Interlocked.MemoryBarrier();
         TakeOver();
@@ -124,16 +128,19 @@ internal sealed class KeyCounter(int bucketKeys)
     /// <summary>Publishes the counts just before the state at <paramref name="applied"/> is published. Applier only.</summary>
     public void Publishing(LogPosition applied)
     {
+        applierOnly.Check();
         TakeOver();
         if (buckets is null)
             return;
         var before = shown;
+        Rule.Holds(before is not [.., var last] || last.Applied.Index <= applied.Index, "Counts are published in the order of the log.");
         Volatile.Write(ref shown, [.. before[Math.Max(0, before.Length + 1 - ShownMax)..], new Shown(applied, buckets.Show())]);
     }
 
     /// <summary>Splits large buckets after the state was published. Applier only.</summary>
     public void Published(Func<TableView> pin, long revision)
     {
+        applierOnly.Check();
         if (buckets is not { IsOverfull: true })
             return;
         using var view = pin();
@@ -145,6 +152,7 @@ internal sealed class KeyCounter(int bucketKeys)
     /// </summary>
     public void Invalidate(ulong index)
     {
+        applierOnly.Check();
         Volatile.Write(ref lastChange, index);
         Interlocked.MemoryBarrier();
         Reset();
@@ -153,6 +161,7 @@ internal sealed class KeyCounter(int bucketKeys)
     /// <summary>Drops the counts, because another state was installed. Applier only.</summary>
     public void Reset()
     {
+        applierOnly.Check();
         buckets = null;
         Volatile.Write(ref building, null);
         Volatile.Write(ref shown, []);

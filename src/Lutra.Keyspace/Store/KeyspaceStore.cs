@@ -10,6 +10,7 @@ using Lutra.Keyspace.Reads;
 using Lutra.Keyspace.Views;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
+using Lutra.Storage.Checks;
 using Lutra.Storage.Tables;
 using Lutra.Storage.Tables.Ahead;
 using Lutra.Storage.Tables.Reading;
@@ -22,6 +23,7 @@ namespace Lutra.Keyspace.Store;
 /// </summary>
 internal sealed class KeyspaceStore : IDisposable
 {
+    private readonly StageOnly applierOnly = new(StageOnly.Applier);
     private readonly TableStore tables;
     private readonly HeldHistory held;
     private readonly KeyCounter counter;
@@ -175,6 +177,7 @@ internal sealed class KeyspaceStore : IDisposable
     /// <returns>Null if more remains: call again with the same entry once <see cref="TableStore.HasRoom"/> is true.</returns>
     internal AppliedEntry? TryApply(in Entry entry, bool wantResult)
     {
+        applierOnly.Check();
         Invariant.Holds(entry.Index == applied.Index.Next, "Entries must be applied in log order, without gaps.");
         Invariant.Holds(entry.Term >= applied.Term, "Terms never decrease along the log.");
         try
@@ -201,6 +204,7 @@ internal sealed class KeyspaceStore : IDisposable
     /// <summary>Finds the cold reads of the next entries, as far as one window reaches. Applier only, between two batches.</summary>
     internal ReadWindow LookAhead(IEnumerable<Entry> entries)
     {
+        applierOnly.Check();
         var window = new ReadWindow();
         using var view = tables.Pin();
         foreach (var entry in entries.TakeWhile(_ => !window.IsFull))
@@ -228,6 +232,7 @@ internal sealed class KeyspaceStore : IDisposable
             return false;
         counter.Publishing(applied);
         tables.Publish(applied);
+        RaceWindow.Here();
         if (held.Published(state, tables.FinishedInstallationSteps))
             tables.Reclaim();
         Volatile.Write(ref published, StateToPublish());
@@ -236,11 +241,16 @@ internal sealed class KeyspaceStore : IDisposable
     }
 
     /// <summary>Returns the changes of leases since the last call, in order. Applier only.</summary>
-    public IReadOnlyCollection<LeaseChange> TakeLeaseChanges() => applier.TakeLeaseChanges();
+    public IReadOnlyCollection<LeaseChange> TakeLeaseChanges()
+    {
+        applierOnly.Check();
+        return applier.TakeLeaseChanges();
+    }
 
     /// <summary>Returns the events for token holders since the last call, in order. Applier only.</summary>
     public IReadOnlyList<AuthEvent> TakeAuthEvents()
     {
+        applierOnly.Check();
         if (applier.Auth.Events.Count == 0)
             return [];
         AuthEvent[] taken = [.. applier.Auth.Events];
@@ -288,6 +298,7 @@ internal sealed class KeyspaceStore : IDisposable
     {
         var now = Volatile.Read(ref published);
         now.Following?.RequireCopy();
+        RaceWindow.Here();
         if (now.Applied == tables.Applied)
             return new ReadState(now.State, now.Applied, counter, pinNewest, Measures);
 
@@ -319,6 +330,7 @@ internal sealed class KeyspaceStore : IDisposable
     /// <summary>Reloads the cached state after another one was installed in the tables. Applier only.</summary>
     public void Reload()
     {
+        applierOnly.Check();
         counter.Reset();
         Volatile.Write(ref published, Load());
     }

@@ -3,6 +3,7 @@ using Lutra.Node.Model.Reports;
 using Lutra.Node.Peers.Links;
 using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
+using Lutra.Storage.Checks;
 
 namespace Lutra.Node.Peers;
 
@@ -15,6 +16,7 @@ internal sealed class PeerConnections
 {
     private const int InputsPerStep = 256;
 
+    private readonly StageOnly loopOnly = new(StageOnly.Loop);
     private readonly PeerOptions options;
     private readonly LinkInbox inbox;
     private readonly LinkSet links;
@@ -76,13 +78,21 @@ internal sealed class PeerConnections
     public IConnectionHandler Accept(Func<string, bool>? proves = null) => NewLink(target: null, proves);
 
     /// <summary>Sends a changed hello to all connected peers. If the cluster id changed, closes all connections and dials again.</summary>
-    public void SetHello(Hello hello) => links.SetOwn(hello);
+    public void SetHello(Hello hello)
+    {
+        loopOnly.Check();
+        links.SetOwn(hello);
+    }
 
     /// <summary>
     /// Sets the addresses to keep connected. Closes connections that this node dialled and no longer needs; connections dialled by others
     /// are theirs to close.
     /// </summary>
-    public void SetTargets(IReadOnlyList<PeerTarget> targets) => links.SetTargets(targets);
+    public void SetTargets(IReadOnlyList<PeerTarget> targets)
+    {
+        loopOnly.Check();
+        links.SetTargets(targets);
+    }
 
     /// <summary>Connected peers at an address: first the node that answered there, then nodes that advertise it.</summary>
     public IEnumerable<Hello> HellosAt(string address) => links.At(address).Select(peer => peer.Hello);
@@ -97,7 +107,11 @@ internal sealed class PeerConnections
     public IEnumerable<Hello> Hellos => links.Peers.Select(peer => peer.Hello);
 
     /// <summary>The latest hello of a connected peer, or null.</summary>
-    public Hello? HelloOf(NodeId peer) => links.Find(peer)?.Hello;
+    public Hello? HelloOf(NodeId peer)
+    {
+        loopOnly.Check();
+        return links.Find(peer)?.Hello;
+    }
 
     /// <summary>
     /// Queues a frame for the next <see cref="Flush"/>. False if the peer is not connected, belongs to another cluster (only <see
@@ -105,6 +119,7 @@ internal sealed class PeerConnections
     /// </summary>
     public bool Send(NodeId to, PeerFrame frame)
     {
+        loopOnly.Check();
         if (links.Find(to) is not { } peer)
         {
             links.CountUndeliverable(to);
@@ -127,6 +142,7 @@ internal sealed class PeerConnections
     /// <param name="nowMs">A monotonic clock.</param>
     public bool Step(long nowMs)
     {
+        loopOnly.Check();
         links.Advance(nowMs);
         for (var taken = 0; taken < InputsPerStep && inbox.TryTake(out var input); taken++)
             Take(input);
@@ -137,7 +153,11 @@ internal sealed class PeerConnections
     }
 
     /// <summary>Ends the connections with all accepted peers, and sends them the reason.</summary>
-    public void RefuseAll(PeerRefusal refusal) => links.RefuseAll(refusal);
+    public void RefuseAll(PeerRefusal refusal)
+    {
+        loopOnly.Check();
+        links.RefuseAll(refusal);
+    }
 
     public void Close() => links.CloseAll();
 

@@ -4,6 +4,7 @@ using Lutra.Keyspace.Reads;
 using Lutra.Keyspace.Store;
 using Lutra.Keyspace.Views;
 using Lutra.Node.Model.Options;
+using Lutra.Storage.Checks;
 using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables.Ahead;
 
@@ -16,6 +17,8 @@ namespace Lutra.Node.Watches;
 /// </summary>
 internal sealed class WatchHub : IStage
 {
+    private const string StageName = "watch hub";
+
     // More if the queue is long, so that clients cannot open and close watches faster than the hub releases them.
     private const int NotifiedPerStepMin = 1024;
 
@@ -59,7 +62,10 @@ internal sealed class WatchHub : IStage
 
     public RecentParts RecentParts { get; }
 
-    public string Name => "watch hub";
+    /// <summary>Guards what only the hub may do to its watchers.</summary>
+    public StageOnly HubOnly { get; } = new(StageName);
+
+    public string Name => StageName;
 
     public StageKind Kind => StageKind.Prompt;
 
@@ -86,7 +92,11 @@ internal sealed class WatchHub : IStage
     private bool MayStepLive => !isPaused && !live.IsWaiting && !behind.IsJoining;
 
     /// <summary>Watches that have caught up were given everything up to this revision; 0 if the hub serves another history.</summary>
-    public long DispatchedFor(Watcher watcher) => Volatile.Read(ref clearedAt) == watcher.ClearedAt ? Volatile.Read(ref dispatched) : 0;
+    public long DispatchedFor(Watcher watcher)
+    {
+        RaceWindow.Here();
+        return Volatile.Read(ref clearedAt) == watcher.ClearedAt ? Volatile.Read(ref dispatched) : 0;
+    }
 
     /// <summary>A new revision is visible to readers. Called by the applier.</summary>
     public void Published()
@@ -104,6 +114,7 @@ internal sealed class WatchHub : IStage
         if (from.Value > 0)
             CheckAvailable(from.Value, history);
         var next = from.Value > 0 ? from.Value : keyspace.Revision.Value + 1;
+        RaceWindow.Here();
         lock (gate)
         {
             if (ended)
@@ -181,6 +192,7 @@ internal sealed class WatchHub : IStage
             PlaceNotified();
         if (MayStepLive)
             StepLive(view, end);
+        RaceWindow.Here();
         Volatile.Write(ref dispatched, live.Position.Revision - 1);
         behind.Step(view);
         live.AdvanceHistory(keyspace);

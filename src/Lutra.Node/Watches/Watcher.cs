@@ -1,6 +1,7 @@
 using System.Runtime.ExceptionServices;
 using Lutra.Keyspace.Layout;
 using Lutra.Keyspace.Reads;
+using Lutra.Storage.Checks;
 
 namespace Lutra.Node.Watches;
 
@@ -147,6 +148,7 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
             isSuspended = false;
         }
 
+        RaceWindow.Here();
         hub.Notify(this);
         return null;
     }
@@ -156,6 +158,7 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
     {
         // Read first: a watch that is live after this has been given everything up to it.
         var dispatched = hub.DispatchedFor(this);
+        RaceWindow.Here();
         lock (gate)
         {
             if (isSuspended || queue.Count > 0 || Before > hub.Revision)
@@ -227,11 +230,13 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
     /// <param name="sizeBytes">The size of the queue afterwards.</param>
     public bool TryEnqueue(SharedBatch batch, out long sizeBytes)
     {
+        hub.HubOnly.Check();
         sizeBytes = 0;
         lock (gate)
         {
             if (isClosed || !batch.TryHold(memory, out var slot))
                 return false;
+            Rule.Holds(batch.Batch.Revision.Value >= Before, "A watch gets its revisions in order.");
             queue.Enqueue((batch, slot));
             sizeBytes = queuedBytes += batch.SizeBytes;
             Volatile.Write(ref next, batch.Batch.Revision.Value + 1);
@@ -245,6 +250,7 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
     /// <param name="skipped">Changes before that revision which the watch wants and did not get.</param>
     public void Suspend(long revision, (ChangePosition From, ChangePosition End)? skipped = null, Exception? failure = null)
     {
+        hub.HubOnly.Check();
         if (skipped is null)
             ExchangeHistory(null)?.Dispose();
         lock (gate)

@@ -1,3 +1,4 @@
+using Lutra.Storage.Checks;
 using Lutra.Storage.Scheduling;
 
 namespace Lutra.Simulation.Scheduling;
@@ -116,6 +117,7 @@ internal sealed class SimulatedProcess : IScheduler
         bool more;
         try
         {
+            using var turn = StageOnly.Enter(stage);
             more = stage.Step();
         }
         finally

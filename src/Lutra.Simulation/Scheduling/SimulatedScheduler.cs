@@ -1,3 +1,4 @@
+using Lutra.Storage.Checks;
 using Lutra.Storage.Scheduling;
 
 namespace Lutra.Simulation.Scheduling;
@@ -18,6 +19,7 @@ internal sealed class SimulatedScheduler : IScheduler
 
     public SimulatedScheduler(ulong seed)
     {
+        Rule.IsChecked = true;
         Seed = seed;
         order = RandomFor("order of events");
         mainProcess = new SimulatedProcess(this, "simulation", crashed: null);

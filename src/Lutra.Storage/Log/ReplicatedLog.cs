@@ -1,4 +1,5 @@
 using Lutra.Raft;
+using Lutra.Storage.Checks;
 using Lutra.Storage.Files;
 using Lutra.Storage.Log.Format;
 using Lutra.Storage.Log.Recovery;
@@ -20,6 +21,7 @@ namespace Lutra.Storage.Log;
 /// </remarks>
 internal sealed class ReplicatedLog : IStage, IDisposable
 {
+    private readonly StageOnly loopOnly = new(StageOnly.Loop);
     private readonly Lock gate = new();
     private readonly IScheduler scheduler;
     private readonly LogIdentity identity;
@@ -164,6 +166,7 @@ internal sealed class ReplicatedLog : IStage, IDisposable
     /// </summary>
     public void Append(HardState? hardState, IReadOnlyList<Entry> entries)
     {
+        loopOnly.Check();
         ArgumentNullException.ThrowIfNull(entries);
         var recordBytes = 0L;
         lock (gate)
@@ -172,6 +175,7 @@ internal sealed class ReplicatedLog : IStage, IDisposable
             {
                 var entry = entries[at];
                 RequireAppendable(entry);
+                Rule.Holds(!Rule.IsChecked || entry.Term >= terms.TermAt(entry.Index.Previous), "Terms never decrease along the log.");
                 if (entry.Index <= terms.Last.Index)
                 {
                     CoveragePoints.EntryReplaced.Hit();
@@ -203,6 +207,7 @@ internal sealed class ReplicatedLog : IStage, IDisposable
     /// </summary>
     public void Reset(LogPosition start)
     {
+        loopOnly.Check();
         lock (gate)
         {
             terms.Reset(start);
@@ -221,6 +226,7 @@ internal sealed class ReplicatedLog : IStage, IDisposable
     /// <summary>Like <see cref="Cut"/>, but also drops the last segment if the tables contain all of it. Loop only.</summary>
     internal void CutAll(LogPosition upTo)
     {
+        loopOnly.Check();
         if (upTo == Last && durable.EndsAt(upTo.Index))
             Reset(upTo);
         else

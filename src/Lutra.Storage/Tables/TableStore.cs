@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Lutra.Raft;
+using Lutra.Storage.Checks;
 using Lutra.Storage.Files;
 using Lutra.Storage.Measures;
 using Lutra.Storage.Scheduling;
@@ -29,6 +30,7 @@ internal sealed class TableStore : IDisposable
     // The approximate memory of an entry beside its key and value.
     private const int EntryOverheadBytes = 32;
 
+    private readonly StageOnly applierOnly = new(StageOnly.Applier);
     private readonly TableOptions options;
     private readonly IMergeRule rule;
     private readonly CurrentTableVersion current;
@@ -185,8 +187,11 @@ internal sealed class TableStore : IDisposable
     /// <summary>The same for a value in two parts, which the caller need not join. A deletion has no second part.</summary>
     internal void Put(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> start, ReadOnlySpan<byte> rest)
     {
+        applierOnly.Check();
         ArgumentOutOfRangeException.ThrowIfGreaterThan(key.Length, KeyBytesMax);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(start.Length + rest.Length, ValueBytesMax, "value");
+        if (Rule.IsChecked && batch is not null && batch.TryGet(key, ulong.MaxValue, batch.Count, out var newest, out _))
+            Rule.Holds(version >= newest, "The versions of one key never decrease.");
         var sizeBytes = EntryOverheadBytes + key.Length + start.Length + rest.Length;
         batchBytes += sizeBytes;
         sliceBytes += sizeBytes;
@@ -202,13 +207,18 @@ internal sealed class TableStore : IDisposable
     /// Drops all entries, also unpublished ones. Readers see that after <see cref="Publish"/>, together with the puts until then, which
     /// must fit into memory. One manifest edit makes both durable. Not in a batch that was spilled. Applier only.
     /// </summary>
-    internal void Clear() => batch = current.BeginSuccessor();
+    internal void Clear()
+    {
+        applierOnly.Check();
+        batch = current.BeginSuccessor();
+    }
 
     /// <summary>
     /// Interrupts a batch, and spills it to disk if it is large. Put more once <see cref="HasRoom"/> is true. Applier only.
     /// </summary>
     public void EndSlice()
     {
+        applierOnly.Check();
         sliceBytes = 0;
         if (batchBytes <= options.SpillBytes)
             return;
@@ -223,6 +233,7 @@ internal sealed class TableStore : IDisposable
     /// </summary>
     public bool TryComplete(LogPosition applied)
     {
+        applierOnly.Check();
         if (current.Spilled is not { IsDurable: false } spilled)
             return true;
         spilled.Complete(applied);
@@ -233,6 +244,7 @@ internal sealed class TableStore : IDisposable
     /// <summary>Publishes all puts since the last call as the effect of the log up to <paramref name="applied"/>. Applier only.</summary>
     public void Publish(LogPosition applied)
     {
+        applierOnly.Check();
         (batch, batchBytes, sliceBytes) = (null, 0, 0);
         if (current.Publish(applied))
             maintenance.Wake();
@@ -247,6 +259,7 @@ internal sealed class TableStore : IDisposable
 
     internal bool TryGet(ReadOnlySpan<byte> key, ulong versionMax, ValuePart part, out ulong version, out ReadOnlyMemory<byte> value)
     {
+        applierOnly.Check();
         var held = HoldUnpublished();
         var read = cache.Enter();
         try
@@ -274,6 +287,7 @@ internal sealed class TableStore : IDisposable
     /// </summary>
     public TableView PinUnpublished()
     {
+        applierOnly.Check();
         var held = HoldUnpublished();
         return new TableView(new Published(held, held.Active.Count, Applied, current.Gaps.Sequence), current.Gaps, cache, maintenance);
     }
@@ -380,6 +394,7 @@ internal sealed class TableStore : IDisposable
     /// </summary>
     public void Install(IReadOnlyList<string> files, LogPosition applied, Action installed)
     {
+        applierOnly.Check();
         current.BeginInstallation();
         maintenance.RequestInstall(files, applied, installed);
     }

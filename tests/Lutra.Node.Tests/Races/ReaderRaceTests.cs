@@ -1,5 +1,6 @@
 using Lutra.Keyspace.Model;
 using Lutra.Node.Model.Options;
+using Lutra.Storage.Checks;
 using Lutra.Storage.Tables;
 
 namespace Lutra.Node.Tests.Races;
@@ -7,12 +8,16 @@ namespace Lutra.Node.Tests.Races;
 /// <summary>
 /// Reads and watches of every kind race with writes, compactions, flushes and merges on real threads. The simulator runs each step of a
 /// stage in one piece, so it cannot find a missing lock, or two values that are published in the wrong order. Every result is compared
-/// with a <see cref="WriteScript"/>.
+/// with a <see cref="WriteScript"/>. Threads pause in each <see cref="RaceWindow"/> now and then, which would slow other tests.
 /// </summary>
+[Collection(nameof(RunsAlone))]
 public sealed class ReaderRaceTests : IAsyncLifetime
 {
     // How far compactions and readers of the history stay behind the newest revision.
     private const int HistoryRevisions = 100;
+
+    // A prime, so that the pause does not always fall on the same window of a loop.
+    private const int WindowsPerPause = 23;
 
     private static readonly TimeSpan Hangs = TimeSpan.FromMinutes(5);
 
@@ -37,6 +42,7 @@ public sealed class ReaderRaceTests : IAsyncLifetime
     private LutraNode node = null!;
     private long acknowledged = 1;
     private long compacted;
+    private long windows;
 
     /// <summary>Raised before a compaction begins.</summary>
     private long Compacted => Volatile.Read(ref compacted);
@@ -50,10 +56,12 @@ public sealed class ReaderRaceTests : IAsyncLifetime
         script = new WriteScript(new Random(seed), Tier.Pick(1000, check: 10_000, full: 50_000));
         node = await LutraNode.StartAsync(Options);
         await node.WaitUntilReadyAsync();
+        RaceWindow.Pause = PauseForWrites;
     }
 
     public async ValueTask DisposeAsync()
     {
+        RaceWindow.Pause = null;
         await node.DisposeAsync();
         failed.Dispose();
     }
@@ -63,6 +71,15 @@ public sealed class ReaderRaceTests : IAsyncLifetime
 
     [Fact]
     public Task K02_a_watch_reports_no_progress_ahead_of_its_events() => RaceAsync(PollAsync, PollAsync, AwaitAsync, AwaitAsync);
+
+    /// <summary>Lets writes pass through the window. The wait is limited, because the writes may need this very thread.</summary>
+    private void PauseForWrites()
+    {
+        if (Interlocked.Increment(ref windows) % WindowsPerPause != 0)
+            return;
+        var before = Acknowledged;
+        SpinWait.SpinUntil(() => Acknowledged > before + 1, millisecondsTimeout: 2);
+    }
 
     private async Task RaceAsync(params Func<Random, Task>[] readers)
     {

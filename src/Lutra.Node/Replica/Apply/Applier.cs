@@ -6,6 +6,7 @@ using Lutra.Node.Model;
 using Lutra.Node.Model.Reports;
 using Lutra.Node.Replica.Inputs;
 using Lutra.Raft;
+using Lutra.Storage.Checks;
 using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables;
 using Lutra.Storage.Tables.Ahead;
@@ -22,6 +23,7 @@ internal sealed class Applier(
     private const int BatchEntriesMax = 256;
     private const int LookAheadEntriesMax = 1024;
 
+    private readonly StageOnly loopOnly = new(StageOnly.Loop);
     private readonly Lock gate = new();
     private readonly Queue<IApplyWork> queue = new();
     private readonly List<AppliedEntry> toAnswer = [];
@@ -37,7 +39,7 @@ internal sealed class Applier(
     private long? batchBegan;
     private bool isBatchComplete;
 
-    public string Name => "applier";
+    public string Name => StageOnly.Applier;
 
     public StageKind Kind => StageKind.Dedicated;
 
@@ -49,6 +51,7 @@ internal sealed class Applier(
     /// <summary>Called by the loop, in log order.</summary>
     public void Submit(IReadOnlyList<Entry> entries)
     {
+        loopOnly.Check();
         var bytes = 0L;
         foreach (var entry in entries)
             bytes += entry.SizeBytes;
@@ -57,7 +60,11 @@ internal sealed class Applier(
     }
 
     /// <summary>Called by the loop: replaces the whole state once everything before it is applied.</summary>
-    public void Submit(StateToInstall state) => Enqueue(state);
+    public void Submit(StateToInstall state)
+    {
+        loopOnly.Check();
+        Enqueue(state);
+    }
 
     public bool Step()
     {
@@ -142,6 +149,7 @@ internal sealed class Applier(
 
         if (entry.Term != lastTerm)
         {
+            Rule.Holds(batchEntries == 0, "A batch has one term.");
             lastTerm = entry.Term;
             EndLost(entry.Term);
         }
@@ -177,6 +185,7 @@ internal sealed class Applier(
 
     private bool Install(StateToInstall state)
     {
+        Rule.Holds(batchBegan is null && toAnswer.Count == 0, "A state is installed once everything before it is applied.");
         if (state.Installed)
         {
             // The skipped entries may have revoked tokens.

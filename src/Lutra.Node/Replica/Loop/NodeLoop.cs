@@ -11,6 +11,7 @@ using Lutra.Node.Replica.Members;
 using Lutra.Node.Replica.Repair;
 using Lutra.Node.Replica.Replication;
 using Lutra.Raft;
+using Lutra.Storage.Checks;
 using Lutra.Storage.Files;
 using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables;
@@ -30,6 +31,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
 {
     private const string Yielding = "This node is discarding its empty cluster to join the one that added it. Nothing was changed; try again.";
 
+    private readonly StageOnly loopOnly = new(StageOnly.Loop);
     private readonly NodeContext context;
     private readonly LutraNodeOptions options;
     private readonly Inbox inbox = new();
@@ -76,7 +78,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         Disposed,
     }
 
-    public string Name => "loop";
+    public string Name => StageOnly.Loop;
 
     public StageKind Kind => StageKind.Dedicated;
 
@@ -163,6 +165,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
     /// <summary>Takes all inputs before it flushes their effects, so that they share disk writes and packets.</summary>
     public bool Step()
     {
+        Rule.Holds(lifetime != Lifetime.Created, "A step must not see a node that is half constructed.");
         var nowMillis = context.Clock.NowMillis;
         var more = peers.Step(nowMillis);
         for (undispatched = inbox.TakeAll(); undispatched is { } input;)
@@ -186,6 +189,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
 
     private void Dispatch(LoopInput input)
     {
+        loopOnly.Check();
         switch (input)
         {
             case ClientWrite write: Submit(write); break;
@@ -266,6 +270,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
 
     void IPeerEvents.HelloReceived(Hello hello, string? address)
     {
+        loopOnly.Check();
         formation.HelloReceived(hello, address);
         Replica?.HelloReceived(hello.Node);
     }
@@ -276,6 +281,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
 
     void IPeerEvents.Received(NodeId from, PeerFrame frame)
     {
+        loopOnly.Check();
         if (frame is FormationFrame { Message: JoinRequest asked } && Replica is not null
             && peers.HelloOf(from) is { Stage: FormationStage.Fresh } hello && hello.BaseState == 0)
             OnJoinRequest(asked, hello, Replica.Raft);
@@ -314,6 +320,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
 
     void IPeerEvents.Lost(NodeId peer)
     {
+        loopOnly.Check();
         formation.Lost(peer);
         Replica?.Lost(peer);
     }
@@ -330,6 +337,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
     public void Dispose()
     {
         lifetime = Lifetime.Disposed;
+        using (StageOnly.Enter(this))
         using (context.Teardown)
             peers.Close();
     }

@@ -5,6 +5,7 @@ using Lutra.Node.Peers.Messages;
 using Lutra.Node.Replica.Context;
 using Lutra.Node.Replica.Repair;
 using Lutra.Raft;
+using Lutra.Storage.Checks;
 using Lutra.Storage.Files;
 using Lutra.Storage.Log;
 using Lutra.Storage.Tables;
@@ -45,6 +46,7 @@ internal sealed class ReplicaOpener(
 
     public void OpenIfReady()
     {
+        Rule.Holds((phase is Phase.Open or Phase.OpenWithDamage) == (replica is not null), "There is a replica exactly while it is open.");
         if (phase is not (Phase.AwaitingCluster or Phase.ReplacingTables) || formation.Begun is not { } begun)
             return;
         if (phase == Phase.AwaitingCluster && context.Repair is { ReadsAgain: false } order)

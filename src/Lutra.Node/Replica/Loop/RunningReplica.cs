@@ -14,6 +14,7 @@ using Lutra.Node.Replica.Requests;
 using Lutra.Node.Replica.State;
 using Lutra.Node.Watches;
 using Lutra.Raft;
+using Lutra.Storage.Checks;
 using Lutra.Storage.Files;
 using Lutra.Storage.Log;
 using Lutra.Storage.Tables;
@@ -26,6 +27,7 @@ namespace Lutra.Node.Replica.Loop;
 /// </summary>
 internal sealed class RunningReplica
 {
+    private readonly StageOnly loopOnly = new(StageOnly.Loop);
     private readonly ReplicaContext context;
     private readonly FormationDriver formation;
     private readonly ReplicaStatus status;
@@ -99,12 +101,14 @@ internal sealed class RunningReplica
     /// </summary>
     public void BeginRepair()
     {
+        loopOnly.Check();
         Replication.RetainLog();
         Maintenance.BeginRepair();
     }
 
     public void Tick(long nowMillis)
     {
+        loopOnly.Check();
         Replication.Tick(nowMillis, isDiskShort: !Maintenance.Space.HasDiskRoom);
         Replication.Disk.Tick(Latency.OtherDisksRespond);
 
@@ -121,6 +125,7 @@ internal sealed class RunningReplica
 
     public void Receive(NodeId from, PeerFrame frame)
     {
+        loopOnly.Check();
         if (frame is RaftFrame { Message: AppendRequest append } && !CanTake(append))
             CoveragePoints.AppendNotTakenForWantOfRoom.Hit(); // The leader sends it again.
         else if (frame is LagFrame lag)
@@ -155,6 +160,7 @@ internal sealed class RunningReplica
     /// <summary>Called after each batch of inputs: passes the gathered requests to the core and carries out its output.</summary>
     public void Flush()
     {
+        loopOnly.Check();
         // First, so that a removed leader answers for its own removal before its requests look for another leader.
         Requests.FlushMemberChanges();
         FollowChanges();
@@ -165,6 +171,7 @@ internal sealed class RunningReplica
 
     public void Stop()
     {
+        loopOnly.Check();
         Requests.Stop();
         State.Stop();
     }
@@ -194,12 +201,14 @@ internal sealed class RunningReplica
 
     private void Applied(LogIndex upTo)
     {
+        loopOnly.Check();
         Raft.Applied(upTo);
         Requests.Applied(upTo);
     }
 
     private void Installed(StateToInstall state)
     {
+        loopOnly.Check();
         Replication.StateInstalled(state);
         Requests.Applied(state.Position.Index);
     }

@@ -2,6 +2,7 @@ using Lutra.Node.Model;
 using Lutra.Node.Peers;
 using Lutra.Node.Replica.Context;
 using Lutra.Raft;
+using Lutra.Storage.Checks;
 
 namespace Lutra.Node.Replica.Loop;
 
@@ -9,6 +10,8 @@ namespace Lutra.Node.Replica.Loop;
 internal sealed class Shutdown(NodeContext context, FormationDriver formation, PeerConnections peers, ReplicaOpener opener)
 {
     private const long RemovedLingersMillis = 1000;
+
+    private readonly StageOnly loopOnly = new(StageOnly.Loop);
 
     // Never returns to Serving. Invariant: "drained" is set exactly while Draining.
     private Phase phase;
@@ -43,6 +46,7 @@ internal sealed class Shutdown(NodeContext context, FormationDriver formation, P
     /// <summary>Transfers leadership, and calls <paramref name="done"/> once neither a transfer nor a write is in progress.</summary>
     public void HandOver(Action done)
     {
+        loopOnly.Check();
         handedOver = done;
         Announce();
     }
@@ -53,6 +57,7 @@ internal sealed class Shutdown(NodeContext context, FormationDriver formation, P
     /// </summary>
     public void Drain(long timeoutMillis, Action done)
     {
+        loopOnly.Check();
         phase = Phase.Draining;
         drained = done;
         drainUntilMillis = context.Clock.NowMillis + timeoutMillis;
@@ -62,6 +67,8 @@ internal sealed class Shutdown(NodeContext context, FormationDriver formation, P
 
     public void Tick(long nowMillis)
     {
+        loopOnly.Check();
+        Rule.Holds((phase == Phase.Draining) == (drained is not null), "Somebody waits for the drain exactly while Draining.");
         StopIfRemoved(nowMillis);
         StopReplicaIfDrained(nowMillis);
         if (handedOver is { } done && !IsBusy)

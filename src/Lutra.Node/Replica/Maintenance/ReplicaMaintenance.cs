@@ -4,6 +4,7 @@ using Lutra.Node.Replica.Context;
 using Lutra.Node.Replica.Maintenance.Quotas;
 using Lutra.Node.Watches;
 using Lutra.Raft;
+using Lutra.Storage.Checks;
 using Lutra.Storage.Files;
 
 namespace Lutra.Node.Replica.Maintenance;
@@ -17,6 +18,7 @@ internal sealed class ReplicaMaintenance : IDisposable
     private const int HandOverTimeouts = 3;
     private const long UnflushedMillisMax = 60_000;
 
+    private readonly StageOnly loopOnly = new(StageOnly.Loop);
     private readonly NodeContext context;
     private readonly LutraNodeOptions options;
     private readonly ReplicaStorage storage;
@@ -82,6 +84,7 @@ internal sealed class ReplicaMaintenance : IDisposable
 
     public void Tick(long nowMillis)
     {
+        loopOnly.Check();
         Space.Tick();
         quotaMeter.Tick();
         History.Tick();
@@ -173,6 +176,7 @@ internal sealed class ReplicaMaintenance : IDisposable
     /// <summary>No other copy can replace a damaged table, so the node goes on without that part of it.</summary>
     public void Tolerate(DamagedFileException damage)
     {
+        loopOnly.Check();
         if (storage.Tables.Damage is null)
         {
             context.Log(

@@ -5,6 +5,7 @@ using Lutra.Node.Replica.Apply;
 using Lutra.Node.Replica.Context;
 using Lutra.Node.Replica.Transfer;
 using Lutra.Raft;
+using Lutra.Storage.Checks;
 using Lutra.Storage.Log;
 
 namespace Lutra.Node.Replica.Replication;
@@ -15,6 +16,7 @@ namespace Lutra.Node.Replica.Replication;
 /// </summary>
 internal sealed class LogReplication : IDisposable
 {
+    private readonly StageOnly loopOnly = new(StageOnly.Loop);
     private readonly ReplicatedLog log;
     private readonly CommitFile commits;
     private readonly PeerConnections peers;
@@ -59,7 +61,11 @@ internal sealed class LogReplication : IDisposable
     public TransferReport? TransferTo(NodeId follower) => transfers.ReportOf(follower);
 
     /// <inheritdoc cref="ReplicationLags.Of"/>
-    public TimeSpan LagOf(NodeId follower) => lags.Of(follower);
+    public TimeSpan LagOf(NodeId follower)
+    {
+        loopOnly.Check();
+        return lags.Of(follower);
+    }
 
     public void HelloReceived(NodeId peer) => transfers.HelloReceived(peer);
 
@@ -91,6 +97,7 @@ internal sealed class LogReplication : IDisposable
     /// <summary>Carries out the output of the core.</summary>
     public void Flush()
     {
+        loopOnly.Check();
         while (Raft.TakeOutput() is { IsEmpty: false } output)
             CarryOut(output);
         Backlog.Trim();
@@ -102,6 +109,7 @@ internal sealed class LogReplication : IDisposable
 
     public void HardStatePersisted(HardState hardState)
     {
+        loopOnly.Check();
         DurableTerm = hardState.Term;
         Raft.HardStatePersisted(hardState);
         Disk.HardStatePersisted(hardState);
@@ -109,6 +117,7 @@ internal sealed class LogReplication : IDisposable
 
     public void LogPersisted(LogPosition upTo)
     {
+        loopOnly.Check();
         Raft.LogPersisted(upTo);
         Disk.Answered();
     }
@@ -116,6 +125,7 @@ internal sealed class LogReplication : IDisposable
     /// <summary>The tables durably contain the log up to <paramref name="durable"/>.</summary>
     public void TablesFlushed(LogPosition durable)
     {
+        loopOnly.Check();
         retention.Flushed(durable);
         transfers.Flushed(durable);
     }
@@ -124,7 +134,11 @@ internal sealed class LogReplication : IDisposable
     public void RetainLog() => retention.Suspend();
 
     /// <inheritdoc cref="LogRetention.RetainForBackup"/>
-    public void RetainForBackup(LogIndex after) => retention.RetainForBackup(after);
+    public void RetainForBackup(LogIndex after)
+    {
+        loopOnly.Check();
+        retention.RetainForBackup(after);
+    }
 
     /// <summary>Thread-safe.</summary>
     public void ConfigurationApplied(LogIndex index, Configuration configuration) => transfers.ConfigurationApplied(index, configuration);

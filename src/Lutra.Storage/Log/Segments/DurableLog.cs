@@ -1,4 +1,5 @@
 using Lutra.Raft;
+using Lutra.Storage.Checks;
 using Lutra.Storage.Files;
 using Lutra.Storage.Log.Slots;
 
@@ -84,6 +85,7 @@ internal sealed class DurableLog
                 CoveragePoints.ExtendAfterReset.Hit();
                 return false;
             }
+            Rule.Holds(segments.Count == 0 || segments[^1].Number <= segment.Number, "Only the newest segment is extended.");
             if (segments.Count == 0 || segments[^1] != segment)
                 segments.Add(segment);
             foreach (var point in points)
@@ -120,6 +122,7 @@ internal sealed class DurableLog
     {
         lock (gate)
         {
+            Rule.Holds(newStart.Position.Index.Value >= start, "The start of the log never moves back.");
             start = newStart.Position.Index.Value;
             index.DropBefore(newStart.Segment);
             var gone = segments.TakeWhile(segment => segment.Number < newStart.Segment).ToArray();
@@ -192,6 +195,7 @@ internal sealed class DurableLog
         {
             foreach (var range in ranges)
             {
+                Rule.Holds(range.Segment.Readers > 0, "A range is released once.");
                 if (--range.Segment.Readers == 0 && range.Segment.IsDropped)
                 {
                     CoveragePoints.DroppedSegmentWasBeingRead.Hit();
@@ -216,6 +220,7 @@ internal sealed class DurableLog
 
     private void Drop(Segment segment)
     {
+        Rule.Holds(!segment.IsDropped, "A segment is dropped once.");
         segment.IsDropped = true;
         if (segment.Readers == 0)
             dropped(segment);

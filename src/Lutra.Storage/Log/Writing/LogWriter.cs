@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Lutra.Raft;
+using Lutra.Storage.Checks;
 using Lutra.Storage.Files;
 using Lutra.Storage.Log.Format;
 using Lutra.Storage.Log.Recovery;
@@ -121,6 +122,7 @@ internal sealed class LogWriter(
     {
         if (queue.TakeHardState() is not { } hardState)
             return false;
+        Rule.Holds(hardState.Term >= pendingHardState.Term, "The term on disk never decreases.");
         pendingHardState = hardState;
         Span<byte> value = stackalloc byte[HardStateFile.ValueBytes];
         HardStateFile.Write(value, hardState);
@@ -141,6 +143,7 @@ internal sealed class LogWriter(
     {
         if (queue.TakeCut() is not { } upTo || durable.FindCut(upTo) is not { } cut || termAt(cut.Start, epoch) is not { } term)
             return false;
+        Rule.Holds(cut.Start <= upTo && cut.Start <= last.Index, "A cut drops only durable entries that the tables contain.");
         var start = new LogPosition(cut.Start, term);
         pendingCut = new LogStart(cut.First.Number, cut.FirstEntry?.Offset ?? 0, start, cut.First.FirstBatch - 1);
         SubmitStart(Writing.Cut, pendingCut);
@@ -195,6 +198,7 @@ internal sealed class LogWriter(
     /// <summary>Takes the first entry from the queue, however large it is, and as many more as fit.</summary>
     private void FillBatch(Segment segment, in Entry first)
     {
+        Rule.Holds(first.Index <= last.Index.Next, "A batch leaves no gap after the durable end of the log.");
         batch.Begin(lastBatch + 1, segment, offset, lastChecksum, last);
         if (offset == 0)
             batch.AddSegmentHeader(first.Position);
@@ -221,6 +225,7 @@ internal sealed class LogWriter(
 
     private void Submit(Writing what, DiskRequest request)
     {
+        Rule.Holds(writing == Writing.Nothing, "One request is written at a time.");
         writing = what;
         isInsideSubmit = true;
         try
@@ -278,6 +283,8 @@ internal sealed class LogWriter(
 
     private void OnBatchDurable()
     {
+        Rule.Holds(batch.Batch == lastBatch + 1 && batch.Segment == current, "The end of the log does not move during a request.");
+        Rule.Holds(offset + batch.Length <= batch.Segment.SizeBytes, "A batch fits in its segment.");
         Measure();
         offset += batch.Length;
         lastBatch = batch.Batch;

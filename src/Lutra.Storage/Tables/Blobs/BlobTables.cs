@@ -18,6 +18,9 @@ internal sealed class BlobTables(Table[] tables)
     /// <summary>A group above all that are referred to.</summary>
     public ulong NextGroup => tables is [.., var last] ? BlobReference.GroupOf(last.Record.LargestKey.Span) + 1 : 1;
 
+    public bool AreInOrder =>
+        tables.Zip(tables.Skip(1)).All(pair => pair.First.Record.LargestKey.Span.SequenceCompareTo(pair.Second.Record.SmallestKey.Span) < 0);
+
     /// <inheritdoc cref="TableRun.FirstFrom"/>
     public int FirstFrom(ReadOnlySpan<byte> blobKey) => run.FirstFrom(blobKey);
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Lutra.Raft;
+using Lutra.Storage.Checks;
 using Lutra.Storage.Files;
 using Lutra.Storage.Measures;
 using Lutra.Storage.Scheduling;
@@ -161,6 +162,7 @@ internal sealed class TableMaintenance : IStage
     {
         if (phase == Phase.Stopped)
             return false;
+        Rule.Holds((phase == Phase.Editing) == editing.HasValue, "There is an edit while Editing, and none while Preparing.");
         retries.TakeRequest();
         try
         {
@@ -206,6 +208,7 @@ internal sealed class TableMaintenance : IStage
 
     private void GiveTurn(TableJob job)
     {
+        Rule.Holds(install is null || job == install, "No flush or merge runs during an installation.");
         if (Prepare(job) == Work.Unfinished)
             return;
         var next = job.Apply(manifest);
@@ -217,10 +220,24 @@ internal sealed class TableMaintenance : IStage
 
     private void BeginEdit(TableJob job, Manifest next)
     {
+        if (Rule.IsChecked)
+            CheckEdit(job, next);
+
         // The names of the tables must be durable before the manifest has them (pitfalls D07, S02).
         files.SyncDirectory(ManifestFile.Folder);
         editing = (job, new ManifestEdit(files, Wake, next with { NextNumber = nextNumber }));
         MoveUnlessStopped(from: Phase.Preparing, to: Phase.Editing);
+    }
+
+    private void CheckEdit(TableJob job, Manifest next)
+    {
+        Rule.Holds(editing is null, "The manifest changes by one edit at a time.");
+        Rule.Holds(next.Tables.All(table => table.Number < nextNumber), "The next number is above those of all tables.");
+        Rule.Holds(next.Tables.DistinctBy(table => table.Number).Count() == next.Tables.Count, "The manifest names a table once.");
+        if (job == install || next.Applied == manifest.Applied)
+            return;
+        Rule.Holds(next.Applied.Index > manifest.Applied.Index, "The position of the tables never moves back.");
+        Rule.Holds(next.Applied.Index <= Logged, "No entry reaches the manifest before the log has it on disk.");
     }
 
     private void EndEdit()
@@ -378,7 +395,9 @@ internal sealed class TableMaintenance : IStage
     {
         if (samples.IsDue(manifest) && !IsInstallRequested)
             samples.Begin();
-        return samples.Step();
+        var hasSampled = samples.Step();
+        Rule.Holds(install is null || !hasSampled, "No sample runs during an installation.");
+        return hasSampled;
     }
 
     private void ReclaimIfWorthwhile(DeadSpaceSample sample)

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Lutra.Raft;
+using Lutra.Storage.Checks;
 using Lutra.Storage.Tables.Reading;
 
 namespace Lutra.Storage.Tables.Memory;
@@ -65,7 +66,11 @@ internal sealed class Memtable
     /// <summary>This memtable and all older data contain the log up to this position; set before the flush.</summary>
     public LogPosition Applied { get; set; }
 
-    public void Hold() => Interlocked.Increment(ref holders);
+    public void Hold()
+    {
+        var now = Interlocked.Increment(ref holders);
+        Rule.Holds(now > 1, "A memtable that was freed is not held again.");
+    }
 
     public void Release()
     {
@@ -76,6 +81,7 @@ internal sealed class Memtable
     /// <summary>The value is <paramref name="start"/> followed by <paramref name="rest"/>.</summary>
     public void Put(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> start, ReadOnlySpan<byte> rest = default)
     {
+        Rule.Holds(Applied == default, "A memtable that waits for its flush no longer changes.");
         var height = NextHeight();
         var size = LinksAt + (height * sizeof(uint)) + key.Length;
         var section = SectionOf(key);

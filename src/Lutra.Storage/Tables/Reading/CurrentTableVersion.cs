@@ -1,4 +1,5 @@
 using Lutra.Raft;
+using Lutra.Storage.Checks;
 using Lutra.Storage.Tables.Format;
 using Lutra.Storage.Tables.Memory;
 using Lutra.Storage.Tables.Skipping;
@@ -68,6 +69,7 @@ internal sealed class CurrentTableVersion
         while (true)
         {
             var latest = Latest;
+            RaceWindow.Here();
             if (latest.TableVersion.TryHold())
                 return latest;
             ObjectDisposedException.ThrowIf(ReferenceEquals(latest, Latest), typeof(TableStore));
@@ -262,6 +264,8 @@ internal sealed class CurrentTableVersion
 
     private void Replace(TableVersion version)
     {
+        Rule.Holds(version.Durable.Index <= published.Applied.Index, "Tables contain only what was published.");
+        Rule.Holds(!Rule.IsChecked || version.Blobs.AreInOrder, "Blob tables are in the order of their keys, and do not overlap.");
         var old = published.TableVersion;
         Volatile.Write(ref published, published with { TableVersion = version });
         old.Release();
@@ -277,6 +281,7 @@ internal sealed class CurrentTableVersion
         CoveragePoints.ApplierHasNoRoom.HitIf(!hasRoom);
         if (!rotates)
             return false;
+        Rule.Holds(spilled is null, "No memtable begins to wait during a spill.");
         flushIsRequested = false;
         version.Active.Applied = applied;
         var rotated = new TableVersion(NewMemtable(), [version.Active, .. version.Waiting], version.Tables, version.Durable);

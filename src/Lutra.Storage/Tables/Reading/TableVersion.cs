@@ -1,4 +1,5 @@
 using Lutra.Raft;
+using Lutra.Storage.Checks;
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables.Blobs;
 using Lutra.Storage.Tables.Format;
@@ -73,7 +74,9 @@ internal sealed class TableVersion
 
     public void Release()
     {
-        if (Interlocked.Decrement(ref holders) > 0)
+        var left = Interlocked.Decrement(ref holders);
+        Rule.Holds(left >= 0, "A version is released as often as it was held.");
+        if (left > 0)
             return;
         foreach (var table in Tables)
             table.Release();
