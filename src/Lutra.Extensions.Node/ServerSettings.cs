@@ -29,7 +29,7 @@ internal static class ServerSettings
                 Files = new TlsFiles(settings.CertFile, settings.KeyFile, settings.TrustedCaFile),
                 ClientCertificateRequired = settings.ClientCertAuth,
             },
-            Logging = LoggerFactory.Create(builder => builder.SetLevels(LogLevel.Trace).AddProvider(new HostLogs(logging))),
+            Logging = LogOutput.Open(LogLevel.Trace, new HostLogs(logging)),
         };
     }
 

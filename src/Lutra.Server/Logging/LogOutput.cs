@@ -41,13 +41,13 @@ internal sealed class LogOutput : ILoggerProvider
     /// A log with these outputs. It leaves out ASP.NET's line for each request, which would cost more than the request. ASP.NET also
     /// creates a trace of each request while any level of that log is enabled, which costs 5 %; with a listener for traces it still does.
     /// </summary>
-    public static ILoggerFactory Open(LogLevel minimum, params IEnumerable<LogOutput> outputs) =>
+    public static ILoggerFactory Open(LogLevel minimum, params IEnumerable<ILoggerProvider> outputs) =>
         new PrintableLogging(LoggerFactory.Create(logging =>
         {
             logging.SetMinimumLevel(minimum).AddFilter(AuditLog.Category, LogLevel.Information)
                 .AddFilter("Microsoft", LogLevel.Warning).AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None);
             foreach (var output in outputs)
-                logging.Services.AddSingleton<ILoggerProvider>(_ => output);
+                logging.Services.AddSingleton(_ => output);
         }));
 
     public ILogger CreateLogger(string categoryName) => new Logger(this, categoryName);
