@@ -36,8 +36,8 @@ public sealed class StoryReader
 
     public bool IsLastChapter => Chapter == Story.Chapters.Count - 1;
 
-    /// <returns>Whether the chapter ended with this step.</returns>
-    public bool Step()
+    /// <summary>Takes one step, and says whether the chapter ended with it.</summary>
+    public bool StepEndsChapter()
     {
         Run.Step();
         return SeesEnd();
@@ -47,7 +47,7 @@ public sealed class StoryReader
     public void StepToNext()
     {
         var from = Run.Now;
-        while (!Step() && !Run.IsNextAfter(from))
+        while (!StepEndsChapter() && !Run.IsNextAfter(from))
         {
         }
     }
@@ -72,7 +72,7 @@ public sealed class StoryReader
         }
 
         for (var steps = 0; newestEnd is null && steps < ChapterStepsMax && !Run.IsOver; steps++)
-            Step();
+            StepEndsChapter();
         if (newestEnd is not { } end)
             return false;
         Run.GoTo(end);

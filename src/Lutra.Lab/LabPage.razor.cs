@@ -79,7 +79,7 @@ public sealed partial class LabPage
         {
             if (reader is null)
                 run.Step();
-            else if (reader.Step())
+            else if (reader.StepEndsChapter())
                 isPlaying = false;
             isPlaying &= !run.IsOver;
         }

@@ -1,4 +1,5 @@
 using Lutra.Keyspace.Layout;
+using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables.Reading;
 
 namespace Lutra.Keyspace.Views;
@@ -35,8 +36,8 @@ internal sealed class PieceHasher : IDisposable
 
     public UInt128 Hash { get; private set; }
 
-    /// <summary>Reads about <paramref name="bytes"/>; true once it has stopped.</summary>
-    public bool Step(long bytes)
+    /// <summary>Reads about <paramref name="bytes"/>.</summary>
+    public Work Advance(long bytes)
     {
         if (readBytes == 0)
             cursor.Seek(piece.From.Key.Span, piece.From.Version);
@@ -50,7 +51,7 @@ internal sealed class PieceHasher : IDisposable
             }
 
             if (readBytes >= until)
-                return false;
+                return Work.Unfinished;
             Read();
         }
 
@@ -65,10 +66,10 @@ internal sealed class PieceHasher : IDisposable
         view.Dispose();
     }
 
-    private bool Stop()
+    private Work Stop()
     {
         Hash = hash.End();
-        return true;
+        return Work.Finished;
     }
 
     private void Read()

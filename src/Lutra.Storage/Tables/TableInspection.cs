@@ -1,4 +1,5 @@
 using Lutra.Storage.Files;
+using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables.Format;
 using Lutra.Storage.Tables.Manifests;
 
@@ -21,7 +22,7 @@ internal static class TableInspection
         try
         {
             using var verification = TableVerification.Begin(files, table.Path);
-            while (!verification.Step())
+            while (verification.Advance() == Work.Unfinished)
             {
                 // The next part of the table.
             }

@@ -1,5 +1,6 @@
 using Lutra.Raft;
 using Lutra.Storage.Files;
+using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables.Maintenance;
 using Lutra.Storage.Tables.Manifests;
 
@@ -15,12 +16,12 @@ internal sealed class TableReplacement(IFiles files, IReadOnlyList<string> recei
 {
     private readonly ReceivedTables incoming = new(files, received);
 
-    /// <summary>Does a bounded part of the work, which may block on the disk; true once the new state is durable.</summary>
+    /// <summary>Does a bounded part of the work, which may block on the disk. It is finished once the new state is durable.</summary>
     /// <exception cref="DiskException">The disk failed, or a received table is damaged: the old state is as it was.</exception>
-    public bool Step()
+    public Work Advance()
     {
         if (!incoming.Verify())
-            return false;
+            return Work.Unfinished;
         files.CreateDirectory(ManifestFile.Folder);
         if (files.Exists(ManifestFile.NewPath))
             files.Delete(ManifestFile.NewPath);
@@ -30,7 +31,7 @@ internal sealed class TableReplacement(IFiles files, IReadOnlyList<string> recei
         files.SyncDirectory(ManifestFile.Folder);
         ManifestFile.Create(files, new Manifest(applied, next, tables));
         CoveragePoints.TablesReplaced.Hit();
-        return true;
+        return Work.Finished;
     }
 
     public void Dispose() => incoming.Close();

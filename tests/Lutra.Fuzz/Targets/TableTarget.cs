@@ -1,5 +1,6 @@
 using Lutra.Storage.Checksums;
 using Lutra.Storage.Files;
+using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables.Blobs;
 using Lutra.Storage.Tables.Format;
 using Lutra.Storage.Tables.Manifests;
@@ -54,7 +55,7 @@ internal sealed class TableTarget : FuzzTarget
         var files = new MemoryFiles { [Path] = input };
         using (var verification = TableVerification.Begin(files, Path))
         {
-            while (!verification.Step())
+            while (verification.Advance() == Work.Unfinished)
             {
                 // The next piece.
             }

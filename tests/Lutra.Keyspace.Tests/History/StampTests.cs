@@ -4,6 +4,7 @@ using Lutra.Keyspace.Layout;
 using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Views;
 using Lutra.Storage.Bytes;
+using Lutra.Storage.Scheduling;
 
 namespace Lutra.Keyspace.Tests.History;
 
@@ -200,7 +201,7 @@ public sealed class StampTests
     private static UInt128 Hash(KeyspaceFixture fixture, HistoryPiece piece)
     {
         using var hasher = new PieceHasher(fixture.Store.Pin(), piece, long.MaxValue);
-        Assert.True(hasher.Step(1 << 20));
+        Assert.Equal(Work.Finished, hasher.Advance(1 << 20));
         return hasher.Hash;
     }
 }

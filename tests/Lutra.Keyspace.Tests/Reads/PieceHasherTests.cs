@@ -1,6 +1,7 @@
 using Lutra.Keyspace.Layout;
 using Lutra.Keyspace.Views;
 using Lutra.Storage.Bytes;
+using Lutra.Storage.Scheduling;
 
 namespace Lutra.Keyspace.Tests;
 
@@ -93,7 +94,7 @@ public sealed class PieceHasherTests : IDisposable
             fixture.Put($"k{change % Keys}", new string('v', 100));
         var view = fixture.Store.Pin();
         using var hasher = new PieceHasher(view, view.HistoryFrom(HistoryPlace.Start), readBytesMax: 500);
-        while (!hasher.Step(1))
+        while (hasher.Advance(1) == Work.Unfinished)
         {
             // In the shortest steps.
         }
@@ -114,7 +115,7 @@ public sealed class PieceHasherTests : IDisposable
         {
             var view = of.Store.Pin();
             using var hasher = new PieceHasher(view, view.HistoryFrom(next), pieceBytes);
-            Assert.True(hasher.Step(long.MaxValue / 2));
+            Assert.Equal(Work.Finished, hasher.Advance(long.MaxValue / 2));
             pieces.Add((hasher.Hashed, hasher.Hash));
         }
 
@@ -126,7 +127,7 @@ public sealed class PieceHasherTests : IDisposable
         var view = of.Store.Pin();
         Assert.True(view.Knows(piece));
         using var hasher = new PieceHasher(view, piece, long.MaxValue);
-        Assert.True(hasher.Step(long.MaxValue / 2));
+        Assert.Equal(Work.Finished, hasher.Advance(long.MaxValue / 2));
         Assert.True(hasher.IsWhole);
         return hasher.Hash;
     }

@@ -5,6 +5,7 @@ using Lutra.Raft;
 using Lutra.Simulation.Disk;
 using Lutra.Simulation.Scheduling;
 using Lutra.Storage.Files;
+using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables;
 using Lutra.Storage.Tables.Format;
 
@@ -183,7 +184,7 @@ public sealed class ReceivingTests
         var disk = new SimulatedDisk(scheduler, "checksum");
         disk.Plant("a.table", table);
         using var verification = TableVerification.Begin(disk.Mount(scheduler.StartProcess("checksum")), "a.table");
-        while (!verification.Step())
+        while (verification.Advance() == Work.Unfinished)
         {
             // One piece at a time.
         }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Lutra.Storage.Checksums;
 using Lutra.Storage.Files;
+using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables;
 using Lutra.Storage.Tables.Format;
 
@@ -243,7 +244,7 @@ public sealed class DamageTests
     private static void Verify(TableFixture fixture, string path)
     {
         using var verification = TableVerification.Begin(fixture.Files, path);
-        for (var steps = 0; !verification.Step(); steps++)
+        for (var steps = 0; verification.Advance() == Work.Unfinished; steps++)
             Assert.True(steps < 1_000);
     }
 

@@ -1,5 +1,6 @@
 using Lutra.Storage.Checksums;
 using Lutra.Storage.Files;
+using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables;
 using Lutra.Storage.Tables.Format;
 
@@ -111,7 +112,7 @@ public sealed class HostileTableTests
         using var fixture = new TableFixture();
         fixture.Disk.Plant("incoming/a", table);
         using var verification = TableVerification.Begin(fixture.Files, "incoming/a");
-        while (!verification.Step())
+        while (verification.Advance() == Work.Unfinished)
         {
             // The next piece.
         }

@@ -1,3 +1,4 @@
+using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables.Format;
 
 namespace Lutra.Storage.Tests.Tables;
@@ -41,7 +42,7 @@ public sealed class InstallTests
             received.Add($"incoming/{file.Number}");
             target.Disk.Plant(received[^1], bytes);
             using var verification = TableVerification.Begin(target.Files, received[^1]);
-            while (!verification.Step())
+            while (verification.Advance() == Work.Unfinished)
             {
                 // The next piece.
             }

@@ -54,7 +54,7 @@ internal sealed class HashStage(KeyspaceStore keyspace, IScheduler scheduler) : 
         {
             if (hasher is null && !Open(wanted))
                 End(wanted, null);
-            else if (hasher!.Step(StepBytes))
+            else if (hasher!.Advance(StepBytes) == Work.Finished)
                 End(wanted, hasher.IsWhole || wanted.Piece is null ? new HashedPiece(hasher.Hashed, hasher.Hash) : null);
         }
         catch (DiskException)

@@ -24,7 +24,7 @@ internal sealed class TableInstallation(TableReplacement replacement, Action pre
             if (!hasBegun)
                 prepare();
             hasBegun = true;
-            if (!replacement.Step())
+            if (replacement.Advance() == Work.Unfinished)
                 return true;
             End(null);
         }

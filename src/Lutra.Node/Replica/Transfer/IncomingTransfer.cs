@@ -1,6 +1,7 @@
 using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 using Lutra.Storage.Files;
+using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables.Format;
 
 namespace Lutra.Node.Replica.Transfer;
@@ -63,7 +64,7 @@ internal sealed class IncomingTransfer(NodeId leader, TransferBeginFrame begin, 
     public bool Verify(IFiles files)
     {
         verification ??= TableVerification.Begin(files, CurrentPath);
-        if (!verification.Step())
+        if (verification.Advance() == Work.Unfinished)
             return false;
         if (verification.Checksum != Files[File].Checksum)
             throw new DamagedFileException(CurrentPath, 0, "the received table does not match the transfer's file list");

@@ -1,5 +1,6 @@
 using Lutra.Storage.Checksums;
 using Lutra.Storage.Files;
+using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables.Blobs;
 using Lutra.Storage.Tables.Manifests;
 using Lutra.Storage.Tables.Reading;
@@ -41,7 +42,7 @@ internal sealed class TableVerification : IDisposable
 
     public long LengthBytes { get; }
 
-    /// <summary>CRC32C of the whole file; valid after <see cref="Step"/> returned true.</summary>
+    /// <summary>CRC32C of the whole file; valid after <see cref="Advance"/> returned true.</summary>
     public uint Checksum => checksum;
 
     internal TableSummary Summary => new(LengthBytes, checksum, smallestKey, lastKey);
@@ -54,14 +55,14 @@ internal sealed class TableVerification : IDisposable
         return new TableVerification(Table.Open(files, path, record, new BlockCache(0), _ => { }));
     }
 
-    /// <summary>Verifies about 1 MiB more; true once the whole table is verified.</summary>
-    public bool Step()
+    /// <summary>Verifies about 1 MiB more.</summary>
+    public Work Advance()
     {
         if (checksummedBytes < LengthBytes)
             ReadOn();
         else
             WalkOn();
-        return checksummedBytes == LengthBytes && entryCount > 0 && IsAtEnd;
+        return checksummedBytes == LengthBytes && entryCount > 0 && IsAtEnd ? Work.Finished : Work.Unfinished;
     }
 
     public void Dispose() => table.Release();

@@ -1,4 +1,5 @@
 using Lutra.Storage.Files;
+using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables.Format;
 using Lutra.Storage.Tables.Manifests;
 
@@ -21,7 +22,7 @@ internal sealed class ReceivedTables(IFiles files, IReadOnlyList<string> receive
         if (verified.Count == received.Count)
             return true;
         verification ??= TableVerification.Begin(files, received[verified.Count]);
-        if (!verification.Step())
+        if (verification.Advance() == Work.Unfinished)
             return false;
         var table = verification.Summary;
         if (lastBlobKey is { } last && (!verification.HasBlobs || table.SmallestKey.Span.SequenceCompareTo(last.Span) <= 0))

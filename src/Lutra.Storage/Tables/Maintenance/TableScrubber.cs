@@ -148,7 +148,7 @@ internal sealed class TableScrubber(
             if (!WalkOn(table))
                 return false;
             verification ??= TableVerification.Begin(files, table.Path);
-            if (!verification.Step())
+            if (verification.Advance() == Work.Unfinished)
                 return false;
             CoveragePoints.ScrubFoundMisread.HitIf(verification.Checksum == table.Record.Checksum);
             if (verification.Checksum != table.Record.Checksum)
