@@ -1,7 +1,7 @@
 using System.Net;
 using Lutra.Abstractions;
 using Lutra.Server;
-using Lutra.Server.Diagnostics;
+using Lutra.Server.Logging;
 using Lutra.Server.Tls;
 using Lutra.Tls;
 using Microsoft.Extensions.Logging;
