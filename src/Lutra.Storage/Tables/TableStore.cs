@@ -42,6 +42,7 @@ internal sealed class TableStore : IDisposable
     private Memtable? batch;
     private long batchBytes;
     private long sliceBytes;
+    private bool isDisposed;
 
     private TableStore(
         TableOptions options, IMergeRule rule, CurrentTableVersion current, TableMaintenance maintenance, TableScrubber scrubber,
@@ -402,6 +403,8 @@ internal sealed class TableStore : IDisposable
     /// <summary>Closes the files; files that a view still reads close with the view. The stages must have stopped.</summary>
     public void Dispose()
     {
+        if (Interlocked.Exchange(ref isDisposed, true))
+            return;
         maintenance.Stop();
         scrubber.Stop();
         current.Spilled?.Dispose();

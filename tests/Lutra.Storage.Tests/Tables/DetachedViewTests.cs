@@ -6,6 +6,18 @@ public sealed class DetachedViewTests
 {
     private const int Keys = 200;
 
+    // A node's teardown disposes the keyspace, which disposes its tables, and then the tables.
+    [Fact]
+    public void A_view_outlasts_a_store_that_is_disposed_twice()
+    {
+        using var fixture = Filled(withBlobs: false);
+        using var view = fixture.Store.PinDetached();
+        fixture.Store.Dispose();
+        fixture.Store.Dispose();
+        Assert.True(view.TryGet([1, 7], 2, out _, out var value));
+        Assert.Equal(Value(7, 2), value.ToArray());
+    }
+
     [Theory]
     [InlineData(true, false)]
     [InlineData(true, true)]
