@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Lutra.Storage.Checks;
-using Lutra.Storage.Scheduling;
 
 namespace Lutra.Storage.Tests;
 
@@ -25,24 +24,25 @@ public sealed class StageOnlyTests
     [Fact]
     public void A_stage_that_steps_inside_another_one_is_not_taken_for_it()
     {
-        using var outer = StageOnly.Enter(new Stage(StageOnly.Loop));
+        using var outer = StageOnly.Enter(StageOnly.Loop);
         loopOnly.Check();
         Assert.Contains("called by applier", Refusal(() => CallAs(StageOnly.Applier)));
         loopOnly.Check();
     }
 
-    private static string Refusal(Action call) => Assert.Throws<UnreachableException>(call).Message;
-
-    private void CallAs(string stage)
+    [Fact]
+    public void A_simulation_may_call_between_its_events_only()
     {
-        using var turn = StageOnly.Enter(new Stage(stage));
-        loopOnly.Check("Send");
+        CallAs(StageOnly.Loop, isSimulated: true);
+        loopOnly.Check();
+        Assert.Contains("called by a callback", Refusal(() => CallAs("a callback", isSimulated: true)));
     }
 
-    private sealed record Stage(string Name) : IStage
-    {
-        public StageKind Kind => StageKind.Dedicated;
+    private static string Refusal(Action call) => Assert.Throws<UnreachableException>(call).Message;
 
-        public bool Step() => false;
+    private void CallAs(string stage, bool isSimulated = false)
+    {
+        using var turn = StageOnly.Enter(stage, isSimulated);
+        loopOnly.Check("Send");
     }
 }

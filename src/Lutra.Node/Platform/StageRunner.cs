@@ -67,7 +67,7 @@ internal sealed class StageRunner(ThreadScheduler scheduler, IStage stage, Stage
         long? endMillis = stage.Kind is StageKind.Prompt or StageKind.Background ? Environment.TickCount64 + SharedTurnMillis : null;
         try
         {
-            using var turn = StageOnly.Enter(stage);
+            using var turn = StageOnly.Enter(stage.Name);
             for (var steps = 0; steps < StepsPerTurn && !scheduler.IsStopped; steps++)
             {
                 // Stepping again is cheaper than waking the stage's thread. Other kinds queue again, since they share theirs.

@@ -117,7 +117,7 @@ internal sealed class SimulatedProcess : IScheduler
         bool more;
         try
         {
-            using var turn = StageOnly.Enter(stage);
+            using var turn = StageOnly.Enter(stage.Name, isSimulated: true);
             more = stage.Step();
         }
         finally
@@ -151,7 +151,8 @@ internal sealed class SimulatedProcess : IScheduler
     {
         try
         {
-            action();
+            using (StageOnly.Enter("a callback", isSimulated: true))
+                action();
             AfterEvent?.Invoke();
         }
         catch (Exception exception) when (crashed is not null)

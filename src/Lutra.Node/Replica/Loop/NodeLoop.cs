@@ -337,7 +337,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
     public void Dispose()
     {
         lifetime = Lifetime.Disposed;
-        using (StageOnly.Enter(this))
+        using (StageOnly.Enter(Name))
         using (context.Teardown)
             peers.Close();
     }

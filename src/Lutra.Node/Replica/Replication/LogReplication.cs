@@ -134,11 +134,7 @@ internal sealed class LogReplication : IDisposable
     public void RetainLog() => retention.Suspend();
 
     /// <inheritdoc cref="LogRetention.RetainForBackup"/>
-    public void RetainForBackup(LogIndex after)
-    {
-        loopOnly.Check();
-        retention.RetainForBackup(after);
-    }
+    public void RetainForBackup(LogIndex after) => retention.RetainForBackup(after);
 
     /// <summary>Thread-safe.</summary>
     public void ConfigurationApplied(LogIndex index, Configuration configuration) => transfers.ConfigurationApplied(index, configuration);
