@@ -18,8 +18,8 @@ public sealed class PutAndDeleteTests : IDisposable
     [Fact]
     public void Large_values_are_not_read_to_delete_their_range_unless_they_may_have_a_lease()
     {
-        fixture.Put("a", new string('x', 10_000));
-        fixture.Put("b", new string('y', 10_000));
+        fixture.Put("a", new string('x', 5000));
+        fixture.Put("b", new string('y', 5000));
         fixture.Flush();
         fixture.ReopenTables();
         var table = Assert.Single(fixture.Disk.Paths, path => path.EndsWith(".table", StringComparison.Ordinal));

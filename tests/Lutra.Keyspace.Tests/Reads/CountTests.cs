@@ -42,8 +42,8 @@ public sealed class CountTests
         var longKey = new string('b', 10_000);
         fixture.Put("a");
         fixture.Put(longKey);
-        fixture.Put("c", new string('x', 10_000));
-        fixture.Put("d", new string('y', 10_000));
+        fixture.Put("c", new string('x', 5000));
+        fixture.Put("d", new string('y', 5000));
         fixture.Delete(longKey);
         fixture.Flush();
         fixture.ReopenTables();

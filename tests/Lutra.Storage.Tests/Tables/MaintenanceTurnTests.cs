@@ -10,7 +10,8 @@ public sealed class MaintenanceTurnTests
     [Fact]
     public void A_flush_does_not_wait_for_the_deletion_of_a_large_table()
     {
-        using var fixture = new TableFixture(options: new TableOptions(MemtableBytes: 64 << 20) { SpillBytes = long.MaxValue });
+        var options = new TableOptions(MemtableBytes: 64 << 20) { SpillBytes = long.MaxValue, InlineValueBytesMax = int.MaxValue };
+        using var fixture = new TableFixture(options: options);
         fixture.Open();
         for (byte key = 0; key < 40; key++)
             fixture.Put([key], new byte[1 << 20]);

@@ -16,12 +16,13 @@ public sealed class TableFormatTests
         writer.Append("b"u8, 7, []);
         var summary = writer.Finish();
         Assert.Equal(
-            "4C7574726154626C020000003AE4591201000000030000000200000000000000616E65770100000000000000070000000000000062000000" +
-            "0014000000020000004BC1B728010000000C00000007000000000000006210000000000000003500000000000000010000002A37EF4A0100" +
-            "0000030000000100000000000000616F6C64000000000100000064D859AE010000000C0000000100000000000000616E0000000000000020" +
-            "0000000000000001000000098188440004000080000000008000000010000000100000000002000000000000000000004000000000000000" +
-            "0800010000000000000020000000000020000004000000BF2C2C380300000000000000020000000000000045000000000000002900000001" +
-            "0000008E000000000000002900000001000000B7000000000000004400000098A303DB0B8215A9",
+            "4C7574726154626C05000000F05C590B01000000030000000200000000000000616E657700000000010000009FE81B2E0100000000000000" +
+            "07000000000000006200000000010000005CCF84F3010000000C000000020000000000000061100000000000000020000080010000000C00" +
+            "000007000000000000006230000000000000001D000080000000001D0000000200000097DCAD6F0100000003000000010000000000000061" +
+            "6F6C640000000001000000995AF408010000000C0000000100000000000000619700000000000000200000800000000001000000749A90D9" +
+            "0004000080000000008000000010000000100000000002000000000000000000004000000000000000080001000000000000002000000000" +
+            "002000000400000000A7FF41030000000000000002000000000000004D000000000000004A00000001000000B70000000000000029000000" +
+            "01000000E00000000000000044000000EEAF83EDF137246C",
             Convert.ToHexString(writer.Pending.Span));
         Assert.Equal(summary.LengthBytes, writer.Pending.Length);
     }
@@ -34,9 +35,10 @@ public sealed class TableFormatTests
         writer.Append("b"u8, 1, new byte[2049]);
         writer.Finish();
         var table = Convert.ToHexString(writer.Pending.Span);
-        Assert.StartsWith("4C7574726154626C03000000", table, StringComparison.Ordinal);
+        Assert.StartsWith("4C7574726154626C05000000", table, StringComparison.Ordinal);
         Assert.Contains(
-            "010000000C000000010000000000000061" + "1000000000000000" + "1D080000" + "010000000C000000010000000000000062" + "2D08000000000000" + "1E080080",
+            "010000000C000000010000000000000061" + "1000000000000000" + "1D080080" +
+            "0100000030000000010000000000000062" + "2D08000000000000" + "1E080080" + new string('0', 72),
             table, StringComparison.Ordinal);
     }
 
@@ -46,34 +48,19 @@ public sealed class TableFormatTests
         using var fixture = new TableFixture(options: TableFixture.WithBlobs with { InlineValueBytesMax = 5 });
         fixture.Open();
         fixture.Put("a"u8.ToArray(), "short"u8.ToArray());
-        fixture.Put("b"u8.ToArray(), "longer"u8.ToArray());
+        fixture.Put("b"u8.ToArray(), [.. Enumerable.Repeat((byte)0x77, 37)]);
         fixture.Publish();
         fixture.FlushAll();
         var (blobs, table) = (fixture.Disk.ReadAll(fixture.TablePaths[0]), fixture.Disk.ReadAll(fixture.TablePaths[1]));
         Assert.Equal("4C75747261426C6204000000", Convert.ToHexString(blobs, 0, 12));
         Assert.Equal(
-            "09000000" + "06000000" + "0100000000000000" + "000000000000000162" + "6C6F6E676572" + "00000000" + "01000000",
-            Convert.ToHexString(blobs, 16, 39));
-        Assert.Equal("4C7574726154626C04000000", Convert.ToHexString(table, 0, 12));
-        Assert.Equal(
-            "01000000" + "05000000" + "0100000000000000" + "61" + "73686F7274" +
-            "01000000" + "10000080" + "0100000000000000" + "62" + "0100000000000000" + "06000000" + "6C6F6E67",
-            Convert.ToHexString(table, 16, 55));
-    }
-
-    [Fact]
-    public void Format_5_has_36_bytes_of_a_blob_in_its_reference()
-    {
-        using var fixture = new TableFixture(options: TableFixture.WithBlobs with { InlineValueBytesMax = 5 });
-        fixture.Open();
-        fixture.Put("b"u8.ToArray(), [.. Enumerable.Repeat((byte)0x77, 37)]);
-        fixture.Publish();
-        fixture.FlushAll();
-        var table = fixture.Disk.ReadAll(fixture.TablePaths[1]);
+            "09000000" + "25000000" + "0100000000000000" + "000000000000000162" + new string('7', 74) + "00000000" + "01000000",
+            Convert.ToHexString(blobs, 16, 70));
         Assert.Equal("4C7574726154626C05000000", Convert.ToHexString(table, 0, 12));
+        Assert.Equal("01000000" + "05000000" + "0100000000000000" + "61" + "73686F7274", Convert.ToHexString(table, 16, 22));
         Assert.Equal(
-            "01000000" + "30000080" + "0100000000000000" + "62" + "0100000000000000" + "25000000" + new string('7', 72) + "00000000",
-            Convert.ToHexString(table, 16, 69));
+            "01000000" + "30000080" + "0100000000000000" + "62" + "0100000000000000" + "25000000" + new string('7', 72),
+            Convert.ToHexString(table, 50, 65));
     }
 
     [Fact]

@@ -38,7 +38,8 @@ internal sealed class ReachesAttribute(params string[] points) : BeforeAfterTest
     private static Mark Find(string point)
     {
         var names = point.Replace(" ", "", StringComparison.Ordinal).Split(':');
-        var type = Type.GetType($"Lutra.{names[0]}.CoveragePoints, Lutra.{names[0]}", throwOnError: false, ignoreCase: true);
+        var project = Assembly.Load($"Lutra.{char.ToUpperInvariant(names[0][0])}{names[0][1..]}");
+        var type = project.GetTypes().SingleOrDefault(each => each.Name is "CoveragePoints" or "KeyspaceCoverage");
         var field = type?.GetField(names[^1], BindingFlags.Public | BindingFlags.Static | BindingFlags.IgnoreCase);
         return field?.GetValue(null) as Mark ?? throw new ArgumentException($"There is no coverage point '{point}'.", nameof(point));
     }

@@ -33,7 +33,7 @@ internal sealed class FrameSamples(Random random)
         yield return new LeaseReplyFrame(Number(), Many(LeaseAnswerOf));
         foreach (var change in Changes())
             yield return new MemberChangeFrame(Number(), Flag(), change);
-        yield return new MemberChangeOutcomeFrame(Number(), MemberChangeOutcome.Refuse((LutraError)random.Next(18), Text()));
+        yield return new MemberChangeOutcomeFrame(Number(), MemberChangeOutcome.Refuse(Error(), Text()));
         yield return new MemberChangeOutcomeFrame(Number(), new MemberChangeOutcome(null, null, new MemberId(Number()), Flag(), Flag() ? To : null, Index(), Configuration()));
         yield return new RoomFrame(Flag());
         yield return new FormationFrame(new ProposalAccepted(new Ballot(Number(), new NodeId(Number()))));
@@ -127,10 +127,12 @@ internal sealed class FrameSamples(Random random)
 
     private string Text() => new([.. Enumerable.Range(0, random.Next(12)).Select(_ => (char)random.Next(' ', 0x800))]);
 
-    private ForwardResult Result() => Flag() ? default : new ForwardResult((LutraError)random.Next(14), Flag() ? Text() : null);
+    private LutraError Error() => random.GetItems(Enum.GetValues<LutraError>(), 1)[0];
+
+    private ForwardResult Result() => Flag() ? default : new ForwardResult(Error(), Flag() ? Text() : null);
 
     private LeaseAnswer LeaseAnswerOf() =>
-        Flag() ? LeaseAnswer.Left(random.NextInt64(), random.NextInt64()) : new LeaseAnswer((LutraError)random.Next(15), Text(), 0, 0);
+        Flag() ? LeaseAnswer.Left(random.NextInt64(), random.NextInt64()) : new LeaseAnswer(Error(), Text(), 0, 0);
 
     private TransferFile File() => new(Number(), random.NextInt64(), (uint)random.NextInt64(uint.MaxValue));
 
