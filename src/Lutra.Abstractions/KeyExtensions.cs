@@ -42,8 +42,7 @@ public static class KeyExtensions
 
     /// <summary>
     /// Adds to the decimal number in a key, and returns the sum. A missing key counts as 0, and an existing one keeps its expiry. Callers
-    /// that compete for a key take turns, one for each commit. For a busy counter, an update of <see cref="KeyUpdateExtensions"/> is
-    /// several times faster.
+    /// of this client that count on the same key at once share a commit, so watches see only their last sum.
     /// </summary>
     /// <exception cref="FormatException">The value is not a whole number.</exception>
     /// <exception cref="OverflowException">The value or the sum exceeds 64 bits.</exception>
@@ -71,20 +70,19 @@ public static class KeyExtensions
         this ILutraClient client, string key, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
         AddAsync(client, key, by: 1, timeToLive, cancellationToken);
 
-    private static async ValueTask<long> AddAsync(
+    private static ValueTask<long> AddAsync(
         ILutraClient client, string key, long by, TimeSpan? timeToLive, CancellationToken cancellationToken)
     {
-        long sum = 0;
-        await UpdateExtensions.UpdateTextAsync(client, key, Add, timeToLive, cancellationToken).ConfigureAwait(false);
-        return sum;
+        return KeyUpdateExtensions.RunAsync(client, [key], Add, timeToLive, cancellationToken);
 
         // The errors of long.Parse quote the value, which may be a secret.
-        string Add(string? old)
+        long Add(KeyUpdate keys)
         {
             try
             {
-                sum = checked(long.Parse(old ?? "0", CultureInfo.InvariantCulture) + by);
-                return sum.ToString(CultureInfo.InvariantCulture);
+                var sum = checked(long.Parse(keys.Get(key) ?? "0", CultureInfo.InvariantCulture) + by);
+                keys.Put(key, sum.ToString(CultureInfo.InvariantCulture));
+                return sum;
             }
             catch (FormatException)
             {

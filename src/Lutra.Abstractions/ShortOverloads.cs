@@ -8,6 +8,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Lutra.Abstractions.Transactions;
+using Lutra.Abstractions.Values;
 
 namespace Lutra;
 
@@ -97,7 +98,7 @@ public static partial class UpdateExtensions
     [OverloadResolutionPriority(-1)]
     public static ValueTask<string?> UpdateAsync(
         this ILutraClient client, string key, Func<string?, Task<string?>> update, CancellationToken cancellationToken = default) =>
-        RunAsync<string>(client, KeyOf(key), found => new(update(TextOf(found))), Encoding.UTF8.GetBytes, cancellationToken);
+        RunAsync<string>(client, KeyOf(key), found => new(update(TextOf(found))), EncodeText, cancellationToken);
 
     /// <inheritdoc cref="UpdateAsync(ILutraClient, string, Func{string, string}, CancellationToken)"/>
     [OverloadResolutionPriority(-1)]
@@ -119,7 +120,7 @@ public static partial class UpdateExtensions
         CancellationToken cancellationToken = default)
         where T : class =>
         RunAsync<T>(
-            client, KeyOf(key), found => new(update(found?.Json(type))), value => JsonSerializer.SerializeToUtf8Bytes(value, type),
+            client, KeyOf(key), found => new(update(found?.Json(type))), (found, value) => LosslessJson.Update(found?.Value, value, type),
             cancellationToken);
 
     /// <inheritdoc cref="UpdateAsync(ILutraClient, string, Func{string, string}, CancellationToken)"/>

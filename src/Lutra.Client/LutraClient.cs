@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
+using Lutra.Abstractions.Coordination;
 using Lutra.Abstractions.Failures;
 using Lutra.Client.Grpc;
 using Lutra.Client.Login;
@@ -15,7 +16,7 @@ namespace Lutra.Client;
 /// retried at the others until <see cref="LutraClientOptions.Timeout"/>. A write that was sent but not answered is retried only with an
 /// idempotency key; else it fails with <see cref="LutraError.OutcomeUnknown"/>. A cancelled write may or may not be done.
 /// </summary>
-public sealed class LutraClient : ILutraClient, IRemoteClient, IDisposable
+public sealed class LutraClient : ILutraClient, IRemoteClient, IMeasuredStore, IDisposable
 {
     private const int GeneratedKeyBytes = 16;
 
@@ -64,10 +65,12 @@ public sealed class LutraClient : ILutraClient, IRemoteClient, IDisposable
         Users = new ClientUsers(calls);
         History = new ClientHistory(calls, this);
         new ClientFailures(options.Time, options.OnFailureReport).AttachTo(this);
+        if (options.Prefix is { } prefix)
+            ApplicationPrefix.Choose(this, prefix);
     }
 
     /// <summary>Creates a client of the servers in a comma-separated list such as <c>localhost:2379,localhost:2381</c>.</summary>
-    /// <inheritdoc cref="Client.Endpoints.ParseList" path="/exception"/>
+    /// <inheritdoc cref="Client.Endpoints.ParseList(string)" path="/exception"/>
     public static LutraClient Connect(string endpoints) => new(new LutraClientOptions { Endpoints = Client.Endpoints.ParseList(endpoints) });
 
     /// <inheritdoc/>
@@ -77,6 +80,9 @@ public sealed class LutraClient : ILutraClient, IRemoteClient, IDisposable
     public ILutraHistory History { get; }
 
     string? IRemoteClient.Fault => options.Credentials?.Tokens?.Fault ?? health.Causes;
+
+    ValueTask<PrefixSpace> IMeasuredStore.MeasureAsync(string prefix, CancellationToken cancellationToken) =>
+        CallRestAsync(CallSafety.Read, (server, stop) => RestUsage.MeasureAsync(server, prefix, stop), cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<PutResult> PutAsync(PutOperation put, WriteOptions options = default, CancellationToken cancellationToken = default)

@@ -46,9 +46,6 @@ internal static partial class Log
     [LoggerMessage(7, LogLevel.Error, "A value is not cached: its key is blank, has control characters or is longer than {LengthMax}.")]
     public static partial void CacheKeyInvalid(this ILogger logger, int lengthMax);
 
-    [LoggerMessage(8, LogLevel.Warning, "Lutra client '{Name}': {Doubt}")]
-    public static partial void DoubtfulSetting(this ILogger logger, string name, string doubt);
-
     [LoggerMessage(9, LogLevel.Warning, "The caches bypass the store and defer invalidations until it responds again: {Reason}")]
     public static partial void CachesCutOff(this ILogger logger, string reason);
 

@@ -30,7 +30,7 @@ internal static class SettingsSection
     {
         var section = root.GetSection(name);
         var isShared = name.Equals(Node, StringComparison.OrdinalIgnoreCase) && SignsOfNode.Any(key => section.GetSection(key).Exists());
-        return Copy(section, key => !isShared || OnlyOfClients.Contains(key), static (_, value) => value);
+        return Copy(section, key => !isShared || OnlyOfClients.Contains(key) || IsPrefix(key), static (_, value) => value);
     }
 
     /// <param name="convert">Gets the key and the value of each setting.</param>
@@ -54,6 +54,8 @@ internal static class SettingsSection
             }
         }
     }
+
+    private static bool IsPrefix(string key) => key.Equals(nameof(LutraClientSettings.Prefix), StringComparison.OrdinalIgnoreCase);
 
     private static bool IsDuration(string key) => DurationEndings.Any(ending => key.EndsWith(ending, StringComparison.OrdinalIgnoreCase));
 

@@ -10,4 +10,10 @@ internal static class StoreLookup
         store is null ? services.GetRequiredService<ILutraClient>() : services.GetRequiredKeyedService<ILutraClient>(store);
 
     public static TimeProvider GetTime(this IServiceProvider services) => services.GetService<TimeProvider>() ?? TimeProvider.System;
+
+    /// <summary>Runs a check before the host starts any service. Its exception fails the start.</summary>
+    public static IServiceCollection CheckAtStart(this IServiceCollection services, Action<IServiceProvider> check) =>
+        services.AddOptions<StartCheck>().Configure<IServiceProvider>((_, provider) => check(provider)).ValidateOnStart().Services;
+
+    private sealed class StartCheck;
 }

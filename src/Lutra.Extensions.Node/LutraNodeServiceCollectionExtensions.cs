@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Reflection;
 using Lutra;
+using Lutra.Abstractions.Coordination;
 using Lutra.Extensions.Hosting;
 using Lutra.Extensions.Hosting.Health;
 using Lutra.Extensions.Node;
@@ -35,6 +36,7 @@ public static class LutraNodeServiceCollectionExtensions
             services.AddSingleton(Create);
             services.AddSingleton(provider => provider.GetRequiredService<HostedNode>().Node);
             services.AddSingleton<ILutraClient>(provider => provider.GetRequiredService<LutraNode>());
+            services.AddSingleton(new RegisteredStore(Key: null, SettingsSection.Node, provider => SettingsOf(provider).Prefix));
             services.AddSingleton<NodeLog>();
             services.AddSingleton<NodeWarnings>();
             services.AddHostedService(provider => provider.GetRequiredService<HostedNode>());
@@ -43,13 +45,20 @@ public static class LutraNodeServiceCollectionExtensions
         return configure is null ? services : services.Configure(configure);
     }
 
+    private static LutraNodeSettings SettingsOf(IServiceProvider provider) =>
+        provider.GetRequiredService<IOptions<LutraNodeSettings>>().Value;
+
     private static HostedNode Create(IServiceProvider provider)
     {
         try
         {
+            // Not part of the validation, because a program reads the settings in order to restore a backup.
+            var settings = SettingsOf(provider);
+            NewStoreRules.Check(settings, provider.GetService<IHostEnvironment>());
             var hosted = new HostedNode(
-                provider.GetRequiredService<IOptions<LutraNodeSettings>>().Value, provider.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance,
+                settings, provider.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance,
                 provider.GetService<IHostApplicationLifetime>(), provider.GetTime());
+            ApplicationPrefix.Choose(hosted.Node, settings.Prefix);
             provider.GetRequiredService<NodeLog>().Enqueue = (write, length) => hosted.Node.Lifecycle.LogQueue.Add(write, length);
             provider.GetRequiredService<NodeWarnings>().Of = store => ReferenceEquals(store, hosted.Node) ? hosted.Warnings : [];
             return hosted;

@@ -17,7 +17,13 @@ public sealed class LutraNodeSettings
     /// <inheritdoc cref="LutraNodeOptions.ClusterName"/>
     public string ClusterName { get => node.ClusterName; set => node = node with { ClusterName = value }; }
 
-    /// <summary>Contains one folder per replica.</summary>
+    /// <summary>The prefix of the application's locks, elections, jobs, caches and key ring. Default: the empty one.</summary>
+    public string Prefix { get; set; } = "";
+
+    /// <summary>Outside Development, allows a new node without <see cref="Peers"/> to create a cluster of one.</summary>
+    public bool Alone { get; set; }
+
+    /// <summary>Contains one folder per replica. Outside Development, a new node needs an absolute path.</summary>
     public string Directory { get => node.Directory; set => node = node with { Directory = value }; }
 
     /// <summary>
@@ -59,7 +65,7 @@ public sealed class LutraNodeSettings
     /// <summary>Requires client certificates signed by <see cref="TrustedCaFile"/>.</summary>
     public bool ClientCertAuth { get; set; }
 
-    /// <summary>All replicas, this one included: <c>id=host:port</c> or <c>host:port</c>. Empty: a cluster of one.</summary>
+    /// <summary>All replicas, this one included: <c>id=host:port</c> or <c>host:port</c>. Empty: see <see cref="Alone"/>.</summary>
     public IList<string> Peers { get; set; } = [];
 
     /// <inheritdoc cref="LutraNodeOptions.Join"/>

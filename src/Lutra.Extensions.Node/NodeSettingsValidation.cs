@@ -29,6 +29,8 @@ internal sealed class NodeSettingsValidation : IValidateOptions<LutraNodeSetting
         // Replicas that all kept the default would wait for each other for ever.
         if (options.Label is null && node.Peers.Count > 1)
             errors.Add($"{nameof(options.Label)} is not set, but each of the {options.Peers.Count} {nameof(options.Peers)} needs one of its own.");
+        if (options.Alone && (node.Peers.Count > 1 || node.Join))
+            errors.Add("Alone is set, but Peers or Join names other replicas. Remove one of them.");
         if (new[] { options.PeerCertFile, options.PeerKeyFile, options.PeerCaFile }.Count(file => file is not null) is 1 or 2)
             errors.Add($"TLS needs all of {nameof(options.PeerCertFile)}, {nameof(options.PeerKeyFile)} and {nameof(options.PeerCaFile)}.");
         return errors.Count > 0 ? ValidateOptionsResult.Fail(errors.Select(error => $"Lutra node: {error}")) : ValidateOptionsResult.Success;

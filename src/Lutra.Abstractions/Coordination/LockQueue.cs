@@ -17,7 +17,7 @@ internal sealed class LockQueue(ILutraClient client, string name)
     private const int ValuesPerPage = 20;
 
     private readonly byte[] prefix = name.Length > 0
-        ? Encoding.UTF8.GetBytes($"{name}/")
+        ? Encoding.UTF8.GetBytes($"{ApplicationPrefix.Qualify(client, name)}/")
         : throw new LutraException(LutraError.InvalidArgument, "A lock or an election needs a name.");
 
     public KeyRange Range => KeyRange.Prefix(prefix);

@@ -17,7 +17,7 @@ internal sealed class StoredSettings
     public StoredSettings(string prefix, Revision revision, IEnumerable<KeyValue> keys)
     {
         (Prefix, Range, Revision) = (SettingNames.Folder(prefix), RangeOf(prefix), revision);
-        AllKeys = [.. keys.OrderBy(static each => each.Key, KeyOrder)];
+        AllKeys = [.. keys.Where(static each => !ServiceKeys.Contains(each)).OrderBy(static each => each.Key, KeyOrder)];
         Keys = [.. AllKeys.Where(IsSetting)];
     }
 
@@ -30,7 +30,7 @@ internal sealed class StoredSettings
     /// <summary>The keys that are settings. See <see cref="IsSetting"/>.</summary>
     public ImmutableArray<KeyValue> Keys { get; }
 
-    /// <summary>Includes the keys that are not settings. A writer needs them, so that it never detaches one from its lease.</summary>
+    /// <summary>Includes locks and cooldowns. A writer needs them, so that it never detaches one from its lease.</summary>
     public ImmutableArray<KeyValue> AllKeys { get; }
 
     /// <summary>Identifies this state of the settings: a put raises their newest revision, and a deletion lowers their count.</summary>
@@ -44,8 +44,9 @@ internal sealed class StoredSettings
         var pages = new RangePager(store, options).PagesAsync(new RangeOperation(RangeOf(prefix), Revision: at), cancellationToken);
         await foreach (var page in pages.ConfigureAwait(false))
         {
-            found.AddRange(page.KeyValues);
-            sizeBytes += page.KeyValues.Sum(static each => (long)each.Key.Length + each.Value.Length);
+            KeyValue[] keys = [.. page.KeyValues.Where(static each => !ServiceKeys.Contains(each))];
+            found.AddRange(keys);
+            sizeBytes += keys.Sum(static each => (long)each.Key.Length + each.Value.Length);
             at = page.Revision;
             if (found.Count > KeysMax || sizeBytes > SettingsDocument.SizeBytesMax)
             {
@@ -60,8 +61,8 @@ internal sealed class StoredSettings
     }
 
     /// <summary>
-    /// False for the entries of locks and elections, for cooldowns, and for the empty keys with which Consul marks folders. Other leased
-    /// keys, such as service registrations, are settings.
+    /// False for the entries of locks and elections, for cooldowns, for <see cref="ServiceKeys"/>, and for the empty keys with which
+    /// Consul marks folders. Other leased keys, such as service registrations, are settings.
     /// </summary>
     public static bool IsSetting(KeyValue candidate)
     {
@@ -69,7 +70,7 @@ internal sealed class StoredSettings
         var name = key[(key.LastIndexOf((byte)'/') + 1)..];
         var isFolderMarker = name.IsEmpty && candidate.Value.IsEmpty;
         var isCooldown = candidate.Lease != 0 && name.EndsWith(".cooldown"u8);
-        return !isFolderMarker && !isCooldown && !LockQueue.IsEntry(name, candidate.Lease);
+        return !isFolderMarker && !isCooldown && !LockQueue.IsEntry(name, candidate.Lease) && !ServiceKeys.Contains(candidate);
     }
 
     /// <exception cref="LutraException">An environment variable cannot have the value of this key.</exception>

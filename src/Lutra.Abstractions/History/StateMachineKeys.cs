@@ -26,6 +26,11 @@ internal static partial class StateMachineKeys
         ];
     }
 
+    /// <summary>Whether a key is one of a state machine. The tail of an empty log is empty.</summary>
+    public static bool Contains(KeyValue key) => Name().Match(key.KeyText()) is { Success: true } name
+        ? !name.Groups["end"].Success || key.Value.IsEmpty || IsEnd(key)
+        : key.Key.Span.EndsWith("/enums"u8) && key.Value.Span.StartsWith("{\"enums\":"u8);
+
     /// <summary>Whether the value is that of a log's head or tail.</summary>
     public static bool IsEnd(KeyValue? key) =>
         key is { Value.Length: < 1024 } && EndValue().IsMatch(Encoding.UTF8.GetString(key.Value.Span));

@@ -25,7 +25,6 @@ public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, ID
     private readonly LogFollower follower;
     private readonly BatchWriter writer;
     private readonly NoteSender notes;
-    private readonly SnapshotScheduler scheduler;
     private readonly CancellationTokenSource ending = new();
     private readonly Lazy<Task> stopping;
 
@@ -40,10 +39,8 @@ public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, ID
         var policy = new SnapshotPolicy(this.options);
         writer = new BatchWriter(stored, follower, Status);
         notes = new NoteSender(follower, writer, Status, policy);
-        scheduler = new SnapshotScheduler(follower, writer, notes, Status, policy);
+        var scheduler = new SnapshotScheduler(follower, writer, notes, Status, policy);
         FinalSnapshot = new FinalSnapshot(stored, follower, scheduler, notes, policy, Status);
-        foreach (var loss in this.json.Losses)
-            Status.Note($"will behave differently after a restart. {loss}", losesState: true);
         using (ExecutionContext.IsFlowSuppressed() ? default(AsyncFlowControl?) : ExecutionContext.SuppressFlow())
         {
             var (following, writing) = (Task.Run(() => follower.RunAsync(ending.Token)), Task.Run(() => writer.RunAsync(ending.Token)));
@@ -115,7 +112,7 @@ public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, ID
         }
     }
 
-    /// <summary>Stops following the log, after finishing a snapshot that is under way or due by size. Waiting calls fail.</summary>
+    /// <summary>Stops following the log, after a snapshot if this copy has submitted commands. Waiting calls fail.</summary>
     public ValueTask DisposeAsync() => new(stopping.Value);
 
     /// <inheritdoc cref="DisposeAsync"/>
@@ -167,10 +164,18 @@ public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, ID
 
     private async Task StopAsync(Task following, Task writing)
     {
+        if (Status.ApplyTime < ApplyTimeout && !FinalSnapshot.HasBegun)
+        {
+            // The callers of the last batch can return before the status shows it.
+            await follower.FinishBatchAsync(CancellationToken.None).WaitAsync(ApplyTimeout)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (Status.Seniority.HasSubmitted && Status.Current.HasUnsavedCommands)
+                await FinalSnapshot.TakeAsync(CancellationToken.None).ConfigureAwait(false);
+        }
+
         if (Status.ApplyTime < ApplyTimeout && !FinalSnapshot.IsOutOfTime)
         {
             using var timeout = new CancellationTokenSource(SavingTimeout);
-            await scheduler.RequestIfLogIsLongAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await notes.LeaveAsync(timeout.Token).ConfigureAwait(false);
             await ((Task)follower.FinishSavingAsync(timeout.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

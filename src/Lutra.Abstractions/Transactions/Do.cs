@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Lutra.Abstractions.Values;
 
@@ -20,7 +19,7 @@ public static partial class Do
     /// <summary>Writes a value as JSON.</summary>
     /// <inheritdoc cref="Put(string, string, long)"/>
     public static PutOperation PutJson<T>(string key, T value, JsonTypeInfo<T> type, long lease = 0) =>
-        Put(key, JsonSerializer.SerializeToUtf8Bytes(value, type), lease);
+        Put(key, LosslessJson.Write(value, type), lease);
 
     /// <inheritdoc cref="PutJson{T}(string, T, JsonTypeInfo{T}, long)"/>
     [RequiresUnreferencedCode(JsonExtensions.NeedsReflection), RequiresDynamicCode(JsonExtensions.NeedsReflection)]

@@ -16,35 +16,46 @@ public sealed class Transaction
     private readonly TransactionOperation operation;
 
     // To notice a caller that takes the steps for changes of this object.
+    private readonly int thread = Environment.CurrentManagedThreadId;
     private Transaction? latestStep;
+    private Transaction? latestCondition;
     private bool isUsed;
 
     internal Transaction(ILutraClient client, TransactionOperation operation) => (this.client, this.operation) = (client, operation);
 
     /// <summary>The operation to send, which can also be nested in another transaction.</summary>
+    /// <exception cref="InvalidOperationException">It lacks a condition, because the result of <c>If</c> was discarded.</exception>
     public TransactionOperation Operation
     {
         get
         {
             isUsed = true;
-            return operation;
+            return latestCondition is { IsDiscarded: true } || Array.Exists(Bypassed, condition => condition.IsDiscarded)
+                ? throw new InvalidOperationException(
+                    "This transaction lacks a condition, because the result of If was discarded. Write t = t.If(...), or chain the steps.")
+                : operation;
         }
     }
+
+    /// <summary>Results of <c>If</c> on earlier steps that nothing had used when this transaction went on without them.</summary>
+    private Transaction[] Bypassed { get; init; } = [];
+
+    private bool IsDiscarded => !isUsed || latestCondition is { IsDiscarded: true };
 
     /// <summary>Returns a transaction with further conditions. All of them must be true.</summary>
     [Pure]
     public Transaction If(params ReadOnlySpan<Compare> conditions) =>
-        Step(Operation with { Compares = [.. operation.Compares, .. conditions] });
+        latestCondition = Step(operation with { Compares = [.. operation.Compares, .. conditions] }, isCondition: true);
 
     /// <summary>Returns a transaction with further operations to execute if all conditions are true.</summary>
     [Pure]
     public Transaction Then(params ReadOnlySpan<Operation> operations) =>
-        Step(Operation with { Then = [.. operation.Then, .. operations] });
+        Step(operation with { Then = [.. operation.Then, .. operations] });
 
     /// <summary>Returns a transaction with further operations to execute if a condition is false.</summary>
     [Pure]
     public Transaction Else(params ReadOnlySpan<Operation> operations) =>
-        Step(Operation with { Else = [.. operation.Else, .. operations] });
+        Step(operation with { Else = [.. operation.Else, .. operations] });
 
     // Before C# 13, params applies only to arrays.
 
@@ -61,7 +72,7 @@ public sealed class Transaction
     public Transaction Else(params Operation[] operations) => Else(new ReadOnlySpan<Operation>(operations));
 
     /// <summary>Sends the transaction to the store.</summary>
-    /// <exception cref="InvalidOperationException">It has no operations, and the result of its steps was discarded.</exception>
+    /// <exception cref="InvalidOperationException">The result of one of its steps was discarded.</exception>
     /// <inheritdoc cref="ILutraClient.PutAsync" path="/exception"/>
     public ValueTask<TransactionResult> RunAsync(WriteOptions options = default, CancellationToken cancellationToken = default) =>
         operation is { Then: [], Else: [] } && HasDiscardedStep()
@@ -77,5 +88,14 @@ public sealed class Transaction
         return last is { isUsed: false };
     }
 
-    private Transaction Step(TransactionOperation next) => latestStep = new(client, next);
+    private Transaction Step(TransactionOperation next, bool isCondition = false)
+    {
+        isUsed = true;
+
+        // Threads that share a transaction may each be adding a condition of their own.
+        var passed = latestCondition is { IsDiscarded: true } last && (!isCondition || last.thread == Environment.CurrentManagedThreadId)
+            ? last
+            : null;
+        return latestStep = new(client, next) { Bypassed = passed is null ? Bypassed : [.. Bypassed, passed] };
+    }
 }

@@ -15,6 +15,7 @@ public sealed class KeyUpdate
 {
     private readonly TimeSpan? timeToLive;
     private Dictionary<string, UpdatedValue>? values;
+    private HashSet<(string Key, Type Type)>? readAsJson;
 
     internal KeyUpdate(Dictionary<string, UpdatedValue> values, TimeSpan? timeToLive)
     {
@@ -34,8 +35,14 @@ public sealed class KeyUpdate
 
     /// <summary>The value from JSON, or the type's default, such as null or 0, if the key does not exist.</summary>
     /// <exception cref="JsonException">The value is not valid for the type.</exception>
-    public T? GetJson<T>(string key, JsonTypeInfo<T> type) =>
-        ValueOf(key).Bytes is { } bytes ? JsonFallbacks.DeserializeValue(Encoding.UTF8.GetBytes(key), bytes.Span, type) : default;
+    public T? GetJson<T>(string key, JsonTypeInfo<T> type)
+    {
+        if (ValueOf(key).Bytes is not { } bytes)
+            return default;
+        var value = LosslessJson.Read(Encoding.UTF8.GetBytes(key), bytes.Span, type);
+        (readAsJson ??= []).Add((key, typeof(T)));
+        return value;
+    }
 
     /// <inheritdoc cref="GetJson{T}(string, JsonTypeInfo{T})"/>
     [RequiresUnreferencedCode(JsonExtensions.NeedsReflection), RequiresDynamicCode(JsonExtensions.NeedsReflection)]
@@ -47,12 +54,16 @@ public sealed class KeyUpdate
     /// <inheritdoc cref="Put(string, string)"/>
     public void Put(string key, ReadOnlySpan<byte> value) => Write(key, value.ToArray());
 
-    /// <summary>Writes a value as JSON. An existing key keeps its lease, and so its expiry.</summary>
-    public void PutJson<T>(string key, T value, JsonTypeInfo<T> type) => Write(key, JsonSerializer.SerializeToUtf8Bytes(value, type));
+    /// <summary>
+    /// Writes a value as JSON. If the function has read it as the same type, it keeps the members that this type lacks. An existing key
+    /// keeps its lease, and so its expiry.
+    /// </summary>
+    public void PutJson<T>(string key, T value, JsonTypeInfo<T> type) =>
+        Write(key, LosslessJson.Update(readAsJson?.Contains((key, typeof(T))) == true ? ValueOf(key).Bytes : null, value, type));
 
     /// <inheritdoc cref="PutJson{T}(string, T, JsonTypeInfo{T})"/>
     [RequiresUnreferencedCode(JsonExtensions.NeedsReflection), RequiresDynamicCode(JsonExtensions.NeedsReflection)]
-    public void PutJson<T>(string key, T value) => PutJson(key, value, ReflectedJson.ForWriting<T>());
+    public void PutJson<T>(string key, T value) => PutJson(key, value, JsonExtensions.TypeOf<T>());
 
     /// <summary>Deletes a key, and returns whether it existed.</summary>
     public bool Delete(string key)

@@ -40,7 +40,7 @@ public static class KeyUpdateExtensions
         CancellationToken cancellationToken = default) =>
         await RunAsync(client, keys, WithResult(update), timeToLive, cancellationToken).ConfigureAwait(false);
 
-    private static async ValueTask<T> RunAsync<T>(
+    internal static async ValueTask<T> RunAsync<T>(
         ILutraClient client, IEnumerable<string> keys, Func<KeyUpdate, T> update, TimeSpan? timeToLive, CancellationToken cancellationToken)
     {
         Synchronous.Require(update);

@@ -22,7 +22,7 @@ internal sealed class SingleUpdates(ILutraClient client)
 
     /// <param name="timeToLive">For the key, if the update creates it.</param>
     public async ValueTask<T?> RunAsync<T>(
-        ReadOnlyMemory<byte> key, Func<KeyValue?, ValueTask<T?>> update, Func<T, byte[]> encode, TimeSpan? timeToLive,
+        ReadOnlyMemory<byte> key, Func<KeyValue?, ValueTask<T?>> update, Func<KeyValue?, T, byte[]> encode, TimeSpan? timeToLive,
         CancellationToken cancellationToken)
         where T : class
     {
@@ -40,7 +40,7 @@ internal sealed class SingleUpdates(ILutraClient client)
                 using (PassAfter(turn, FunctionTimeout * (1 << Math.Min(timeouts, DoublingsMax))))
                     value = await update(found).ConfigureAwait(false);
                 cancellationToken.ThrowIfCancellationRequested();
-                var updated = value is null ? default : UpdatedValue.Of(found).Put(encode(value), timeToLive);
+                var updated = value is null ? default : UpdatedValue.Of(found).Put(encode(found, value), timeToLive);
                 if (updated.WriteOf(key, found) is not { } write)
                     return value;
 

@@ -1,7 +1,7 @@
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Lutra.Abstractions.Updates;
+using Lutra.Abstractions.Values;
 
 namespace Lutra;
 
@@ -31,27 +31,29 @@ public static partial class UpdateExtensions
     /// <inheritdoc cref="UpdateAsync(ILutraClient, string, Func{string, string}, CancellationToken)"/>
     public static ValueTask<byte[]?> UpdateAsync(
         this ILutraClient client, ReadOnlyMemory<byte> key, Func<KeyValue?, byte[]?> update, CancellationToken cancellationToken = default) =>
-        RunAsync<byte[]>(client, key, found => new(update(found)), static value => value, cancellationToken);
+        RunAsync<byte[]>(client, key, found => new(update(found)), static (_, value) => value, cancellationToken);
 
     /// <inheritdoc cref="UpdateAsync(ILutraClient, string, Func{string, string}, CancellationToken)"/>
     public static ValueTask<T?> UpdateJsonAsync<T>(
         this ILutraClient client, string key, Func<T?, T?> update, JsonTypeInfo<T> type, CancellationToken cancellationToken = default)
         where T : class =>
         RunAsync<T>(
-            client, KeyOf(key), found => new(update(found?.Json(type))), value => JsonSerializer.SerializeToUtf8Bytes(value, type),
+            client, KeyOf(key), found => new(update(found?.Json(type))), (found, value) => LosslessJson.Update(found?.Value, value, type),
             cancellationToken);
 
-    internal static ValueTask<string?> UpdateTextAsync(
+    private static ValueTask<string?> UpdateTextAsync(
         ILutraClient client, string key, Func<string?, string?> update, TimeSpan? timeToLive, CancellationToken cancellationToken) =>
         SingleUpdates.Of(client).RunAsync<string>(
-            KeyOf(key), found => new(update(TextOf(found))), Encoding.UTF8.GetBytes, timeToLive, cancellationToken);
+            KeyOf(key), found => new(update(TextOf(found))), EncodeText, timeToLive, cancellationToken);
 
     private static byte[] KeyOf(string key) => Encoding.UTF8.GetBytes(key);
+
+    private static byte[] EncodeText(KeyValue? found, string text) => Encoding.UTF8.GetBytes(text);
 
     private static string? TextOf(KeyValue? found) => UpdatedValue.Of(found).Text;
 
     private static ValueTask<T?> RunAsync<T>(
-        ILutraClient client, ReadOnlyMemory<byte> key, Func<KeyValue?, ValueTask<T?>> update, Func<T, byte[]> encode,
+        ILutraClient client, ReadOnlyMemory<byte> key, Func<KeyValue?, ValueTask<T?>> update, Func<KeyValue?, T, byte[]> encode,
         CancellationToken cancellationToken)
         where T : class => SingleUpdates.Of(client).RunAsync(key, update, encode, timeToLive: null, cancellationToken);
 }

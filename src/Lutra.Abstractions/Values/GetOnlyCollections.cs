@@ -22,7 +22,7 @@ internal static class GetOnlyCollections
         {
             if (property is not { Get: { } get, Set: null, IsExtensionData: false, AttributeProvider: MemberInfo member }
                 || (property.ObjectCreationHandling ?? type.PreferredPropertyObjectCreationHandling) == JsonObjectCreationHandling.Populate
-                || ElementOf(property.PropertyType) is not { } element)
+                || JsonMembers.IsIgnored(member) || ElementOf(property.PropertyType) is not { } element)
                 continue;
 
             // A computed property may return a part of something else, so the collection must be in a field that is not another property's.
@@ -45,6 +45,8 @@ internal static class GetOnlyCollections
     public static void Fill<T>(object target, object read)
     {
         List<T> elements = [.. (IEnumerable<T>)read];
+        if (target is Stack<T> or ConcurrentStack<T>)
+            elements.Reverse();
 
         // A node can have only one parent.
         if (read is JsonNode and ICollection<T> parent)
@@ -55,9 +57,8 @@ internal static class GetOnlyCollections
             Queue<T> queue => (queue.Clear, queue.Enqueue),
             ConcurrentQueue<T> queue => (queue.Clear, queue.Enqueue),
 
-            // JSON has reversed the stack that it read, and pushing its elements reverses it again.
-            Stack<T> stack when read is Stack<T> => (stack.Clear, stack.Push),
-            ConcurrentStack<T> stack when read is ConcurrentStack<T> => (stack.Clear, stack.Push),
+            Stack<T> stack => (stack.Clear, stack.Push),
+            ConcurrentStack<T> stack => (stack.Clear, stack.Push),
             _ => null,
         };
         if (mutable is var (clear, add))

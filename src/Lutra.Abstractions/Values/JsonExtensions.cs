@@ -7,8 +7,8 @@ using Lutra.Abstractions.Values;
 namespace Lutra;
 
 /// <summary>
-/// Values as JSON, by reflection. Names are written as declared and read in any case, and a type without properties, such as a tuple,
-/// keeps its public fields. For other options, trimming or NativeAOT, use the overloads with a <see cref="JsonTypeInfo{T}"/>.
+/// Values as JSON, by reflection. Names are written as declared and read in any case, and public fields are included.
+/// For other options, trimming or NativeAOT, use the overloads with a <see cref="JsonTypeInfo{T}"/>.
 /// </summary>
 public static partial class JsonExtensions
 {
@@ -74,7 +74,7 @@ public static class JsonValueTypeExtensions
         await client.UpdateAsync(Encoding.UTF8.GetBytes(key), Update, cancellationToken).ConfigureAwait(false);
         return value;
 
-        byte[] Update(KeyValue? found) => JsonSerializer.SerializeToUtf8Bytes(value = update(found?.Json(type) ?? default), type);
+        byte[] Update(KeyValue? found) => LosslessJson.Update(found?.Value, value = update(found?.Json(type) ?? default), type);
     }
 
     /// <inheritdoc cref="UpdateJsonAsync{T}(ILutraClient, string, Func{T, T}, JsonTypeInfo{T}, CancellationToken)"/>

@@ -3,18 +3,18 @@ using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Lutra.Abstractions.Values;
 
-/// <summary>The JSON contracts of calls without a <see cref="JsonTypeInfo"/>: the defaults, except where they lose data silently.</summary>
+/// <summary>The JSON contracts of calls without a <see cref="JsonTypeInfo"/>: the defaults, with public fields.</summary>
 [RequiresUnreferencedCode(JsonExtensions.NeedsReflection), RequiresDynamicCode(JsonExtensions.NeedsReflection)]
 internal static class ReflectedJson
 {
     private static readonly JsonSerializerOptions ExactCase = new()
     {
-        TypeInfoResolver = JsonSerializerOptions.Default.TypeInfoResolver?.WithAddedModifier(AddFields),
+        IncludeFields = true,
+        TypeInfoResolver = JsonSerializerOptions.Default.TypeInfoResolver?.WithAddedModifier(OmitDelegateFields),
     };
 
     private static readonly JsonSerializerOptions AnyCase = new(ExactCase)
@@ -22,13 +22,6 @@ internal static class ReflectedJson
         PropertyNameCaseInsensitive = true,
         AllowDuplicateProperties = false,
     };
-
-    private static readonly JsonSerializerOptions FillingExactCase = new(ExactCase)
-    {
-        TypeInfoResolver = ExactCase.TypeInfoResolver?.WithAddedModifier(GetOnlyCollections.AddSetters),
-    };
-
-    private static readonly JsonSerializerOptions FillingAnyCase = new(AnyCase) { TypeInfoResolver = FillingExactCase.TypeInfoResolver };
 
     private static readonly ConcurrentDictionary<Type, JsonTypeInfo> Readers = new();
 
@@ -38,21 +31,14 @@ internal static class ReflectedJson
 
     private static JsonTypeInfo ReaderOf(Type type)
     {
-        var filling = ReaderOf(type, FillingExactCase, FillingAnyCase);
-        JsonFallbacks.RegisterSkipping(filling, new(() => ReaderOf(type, ExactCase, AnyCase)));
-        return filling;
-    }
-
-    private static JsonTypeInfo ReaderOf(Type type, JsonSerializerOptions exactOptions, JsonSerializerOptions anyCaseOptions)
-    {
         // The keys of a JsonObject would ignore case too.
-        var exact = ContractOf(type, exactOptions);
+        var exact = ContractOf(type, ExactCase);
         if (type.IsAssignableTo(typeof(JsonNode)))
             return exact;
         try
         {
-            var anyCase = ContractOf(type, anyCaseOptions);
-            JsonFallbacks.RegisterExact(anyCase, exact);
+            var anyCase = ContractOf(type, AnyCase);
+            LosslessJson.RegisterExact(anyCase, exact);
             return anyCase;
         }
         catch (InvalidOperationException)
@@ -69,20 +55,13 @@ internal static class ReflectedJson
         return options.GetTypeInfo(type);
     }
 
-    // A type without properties, such as a tuple, would be written as {}.
-    private static void AddFields(JsonTypeInfo type)
+    // JSON cannot write a delegate.
+    private static void OmitDelegateFields(JsonTypeInfo type)
     {
-        if (type is not { Kind: JsonTypeInfoKind.Object, Properties.Count: 0 })
-            return;
-        foreach (var field in type.Type.GetFields(BindingFlags.Public | BindingFlags.Instance))
+        foreach (var member in type.Properties.ToArray())
         {
-            if (field.FieldType.IsAssignableTo(typeof(Delegate))
-                || field.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always })
-                continue;
-            var name = field.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name ?? field.Name;
-            var member = type.CreateJsonPropertyInfo(field.FieldType, name);
-            (member.Get, member.Set) = (field.GetValue, field.SetValue);
-            type.Properties.Add(member);
+            if (member.AttributeProvider is FieldInfo && member.PropertyType.IsAssignableTo(typeof(Delegate)))
+                type.Properties.Remove(member);
         }
     }
 }

@@ -19,14 +19,14 @@ public static partial class ValueExtensions
     /// <exception cref="JsonException">The value is not valid for the type, or is null.</exception>
     public static T Json<T>(this KeyValue found, JsonTypeInfo<T> type)
         where T : notnull =>
-        JsonFallbacks.DeserializeValue(found.Key.Span, found.Value.Span, type)
+        LosslessJson.Read(found.Key.Span, found.Value.Span, type)
         ?? throw new JsonException($"The value of '{found.KeyText()}' is null.");
 
     /// <summary>Stores a value as JSON.</summary>
     /// <inheritdoc cref="ILutraClient.PutAsync" path="/exception"/>
     public static ValueTask<PutResult> PutJsonAsync<T>(
         this ILutraClient client, string key, T value, JsonTypeInfo<T> type, WriteOptions options = default, CancellationToken cancellationToken = default) =>
-        client.PutAsync(new PutOperation(Encoding.UTF8.GetBytes(key), JsonSerializer.SerializeToUtf8Bytes(value, type)), options, cancellationToken);
+        client.PutAsync(Do.PutJson(key, value, type), options, cancellationToken);
 
     /// <inheritdoc cref="JsonExtensions.GetJsonAsync"/>
     public static async ValueTask<T?> GetJsonAsync<T>(

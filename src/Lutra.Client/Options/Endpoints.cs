@@ -35,12 +35,14 @@ public static class Endpoints
 
     /// <summary>Parses a comma-separated list. Spaces around the commas and empty entries are ignored.</summary>
     /// <exception cref="LutraException">An address is invalid, or there are none or more than 100.</exception>
-    public static IReadOnlyList<Uri> ParseList(string text)
+    public static IReadOnlyList<Uri> ParseList(string text) => ParseList(text, Uri.UriSchemeHttp);
+
+    internal static IReadOnlyList<Uri> ParseList(string text, string scheme)
     {
         var parts = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         if (parts.Length > CountMax)
             throw new LutraException(LutraError.InvalidArgument, $"There are {parts.Length} endpoints in the list; the limit is {CountMax}.");
-        Uri[] list = [.. parts.Select(part => Parse(part))];
+        Uri[] list = [.. parts.Select(part => Parse(part, scheme))];
         return list.Length > 0 ? list : throw new LutraException(LutraError.InvalidArgument, "The list of endpoints is empty.");
     }
 

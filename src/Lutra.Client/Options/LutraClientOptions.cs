@@ -22,10 +22,16 @@ public sealed record LutraClientOptions
     /// <summary>The servers, tried in this order. Later calls start with the server that answered last.</summary>
     public required IReadOnlyList<Uri> Endpoints { get; init; }
 
+    /// <summary>
+    /// The application's prefix, such as <c>shop/</c>. Locks, elections, jobs, caches and the key ring are kept below it, whereas the
+    /// keys of calls stay as they are. The services of a host need a choice, which may be the empty prefix. Default: none is chosen.
+    /// </summary>
+    public string? Prefix { get; init; }
+
     /// <summary>The protocol. Default: <see cref="LutraTransport.Grpc"/>, which also works with etcd.</summary>
     public LutraTransport Transport { get; init; } = LutraTransport.Grpc;
 
-    /// <summary>TLS settings for https:// endpoints. Default: the system's trusted roots and no client certificate.</summary>
+    /// <summary>TLS settings, which need https:// endpoints. Default: the system's trusted roots and no client certificate.</summary>
     public ClientTlsOptions? Tls { get; init; }
 
     /// <summary>User name and password, or a token file, if authentication is enabled. Default: none.</summary>
@@ -78,5 +84,21 @@ public sealed record LutraClientOptions
         if (Timeout <= TimeSpan.Zero || AttemptTimeout <= TimeSpan.Zero)
             throw new LutraException(LutraError.InvalidArgument, $"The timeouts ({Timeout} and {AttemptTimeout}) must be positive.");
         Retry.Validate();
+
+        // The command line applies its TLS options to those endpoints that have no scheme.
+        if (TlsNames == TlsOptionNames.Library)
+            RequireTls(nameof(Tls));
+    }
+
+    /// <param name="setting">The one that asks for TLS, if <see cref="Tls"/> is set.</param>
+    internal void RequireTls(string setting)
+    {
+        if (Tls is not null && Endpoints.FirstOrDefault(endpoint => endpoint.Scheme != Uri.UriSchemeHttps) is { } plain)
+        {
+            throw new LutraException(
+                LutraError.InvalidArgument,
+                $"{setting} is set, but {plain.Authority} would be reached without TLS. "
+                + $"Write https://{plain.Authority}, or remove {setting}.");
+        }
     }
 }

@@ -8,6 +8,7 @@ namespace Lutra.Extensions.Hosting.Caching;
 internal sealed class CacheBudget
 {
     private const int SharesOfCapacity = 8;
+    private const int SharesOfQuota = 4;
     private const int PortionsMin = 64;
     private const long FirstPortionBytes = 32 * 1024;
     private const long RetryMillis = 1000;
@@ -22,6 +23,7 @@ internal sealed class CacheBudget
     private readonly TimeSpan timeout;
     private readonly ILogger logger;
     private readonly CacheLedger ledger;
+    private readonly QuotaRoom room;
     private readonly Throttled reclaiming;
     private readonly Throttled measuring;
     private readonly Throttled settling;
@@ -39,12 +41,13 @@ internal sealed class CacheBudget
     {
         (this.store, prefix, this.limit, this.timeout, this.logger) = (store, keys.Prefix, limit, timeout, logger);
         ledger = new CacheLedger(store, keys);
+        room = new QuotaRoom(store, keys.Prefix, timeout / 4);
         reclaiming = new Throttled(ledger.ReclaimAsync);
         measuring = new Throttled(MeasureCapacityAsync);
         settling = new Throttled(() => TrySpendAsync(1, CancellationToken.None).AsTask());
     }
 
-    public long LimitBytes => limit(ShareBytes);
+    public long LimitBytes => limit(new[] { ShareBytes, room.Quota?.QuotaBytes / SharesOfQuota }.Min());
 
     private long? ShareBytes => Volatile.Read(ref capacityBytes) is > 0 and var capacity ? capacity / SharesOfCapacity : null;
 
@@ -80,6 +83,8 @@ internal sealed class CacheBudget
 
     public async ValueTask<bool> TrySpendAsync(long bytes, CancellationToken cancellationToken)
     {
+        if (!await room.TryTakeAsync(bytes, cancellationToken).ConfigureAwait(false))
+            return false;
         while (true)
         {
             Task reserved;

@@ -8,7 +8,7 @@ namespace Lutra.Extensions.Hosting.Caching;
 /// A cache whose entries the store deletes when they expire. A lease carries the sliding expiration; the deadline is also kept in the entry,
 /// because a lease can outlive it after a change of leader.
 /// </summary>
-internal sealed partial class LutraCache(ILutraClient store, LutraCacheOptions options, TimeProvider time) : IDistributedCache
+internal sealed partial class LutraCache(ILutraClient store, string prefix, Consistency consistency, TimeProvider time) : IDistributedCache
 {
     // A read extends a short window by a tenth more, so that a busy entry is rewritten about ten times per window.
     private const int RewritesPerWindow = 10;
@@ -19,7 +19,8 @@ internal sealed partial class LutraCache(ILutraClient store, LutraCacheOptions o
     // Longer times, such as MaxValue, mean "never".
     private static readonly TimeSpan LifetimeMax = TimeSpan.FromDays(100 * 365);
 
-    private readonly ReadOptions read = new(options.Consistency);
+    private readonly ReadOptions read = new(consistency);
+    private readonly QuotaRoom room = new(store, prefix, timeout: TimeSpan.FromSeconds(2));
     private readonly SharedLeases leases = new(store, time);
     private readonly PutBatches batches = new(store, time);
 
@@ -50,7 +51,7 @@ internal sealed partial class LutraCache(ILutraClient store, LutraCacheOptions o
     private string NameOf(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return options.Prefix + key;
+        return prefix + key;
     }
 
     private async ValueTask<ReadOnlyMemory<byte>?> FindAsync(string key, CancellationToken cancellationToken)
@@ -133,6 +134,14 @@ internal sealed partial class LutraCache(ILutraClient store, LutraCacheOptions o
             WindowMillis = (long)Math.Ceiling(window?.TotalMilliseconds ?? 0),
         };
         var put = new PutOperation(Encoding.UTF8.GetBytes(NameOf(key)), entry.ToBytes());
+        if (!await room.TryTakeAsync(CacheLedger.CostOf(put.Key, put.Value.Length), cancellationToken).ConfigureAwait(false))
+        {
+            throw new LutraException(
+                LutraError.QuotaExceeded,
+                $"The cache '{prefix}' leaves the last quarter of the quota of '{room.Quota?.QuotaPrefix}' to locks, jobs and other keys. "
+                + "Nothing was changed. Raise the quota, or let entries expire sooner.");
+        }
+
         if (sliding is { } idle)
             await store.PutExpiringAsync(put, idle, cancellationToken: cancellationToken).ConfigureAwait(false);
         else if (left is { } life)

@@ -1,17 +1,23 @@
+using Lutra.Extensions.Hosting;
+
 namespace Lutra;
 
 /// <summary>Where a cache keeps its entries.</summary>
 public sealed class LutraCacheOptions
 {
+    private const string PrefixDefault = "cache/";
+
     /// <summary>The service key of the <see cref="ILutraClient"/>; null: the one without a key.</summary>
     public string? Store { get; set; }
 
-    /// <summary>Precedes the key of each entry. Default: "cache/".</summary>
-    public string Prefix { get; set; } = "cache/";
+    /// <summary>Precedes the key of each entry. Default: "cache/", below the application's prefix.</summary>
+    public string Prefix { get; set; } = PrefixDefault;
 
     /// <summary>
     /// With <see cref="Consistency.Local"/>, an embedded node reads from its own memory, and may return an entry that another process has
     /// just replaced. Default: linearizable.
     /// </summary>
     public Consistency Consistency { get; set; }
+
+    internal string PrefixIn(IServiceProvider services) => services.PrefixOf(Store, Prefix, PrefixDefault);
 }

@@ -19,10 +19,11 @@ public static class LutraCacheServiceCollectionExtensions
     public static IServiceCollection AddLutraCache(this IServiceCollection services, Action<LutraCacheOptions>? configure = null)
     {
         services.AddOptions<LutraCacheOptions>().Configure(configure ?? (_ => { }));
+        services.CheckAtStart(provider => provider.GetRequiredService<IOptions<LutraCacheOptions>>().Value.PrefixIn(provider));
         return services.AddSingleton<IDistributedCache>(provider =>
         {
             var options = provider.GetRequiredService<IOptions<LutraCacheOptions>>().Value;
-            return new LutraCache(provider.GetStore(options.Store), options, provider.GetTime());
+            return new LutraCache(provider.GetStore(options.Store), options.PrefixIn(provider), options.Consistency, provider.GetTime());
         });
     }
 #if NET9_0_OR_GREATER
@@ -42,6 +43,7 @@ public static class LutraCacheServiceCollectionExtensions
             .Validate(options => options.StoreBytes is null or >= 0, "StoreBytes must not be negative.")
             .PostConfigure<IOptions<MemoryCacheOptions>>((options, memory) => options.OwnLocalCacheBytes ??= memory.Value.SizeLimit)
             .ValidateOnStart();
+        services.CheckAtStart(provider => provider.GetRequiredService<IOptions<LutraHybridCacheOptions>>().Value.PrefixIn(provider));
         services.TryAddSingleton(provider => new CacheConnections(provider));
         return services.Replace(ServiceDescriptor.Singleton<HybridCache>(provider =>
         {
@@ -49,7 +51,7 @@ public static class LutraCacheServiceCollectionExtensions
             var serializers = new CacheSerializers(provider, options.JsonSerializerOptions);
             var standard = provider.GetRequiredService<IOptions<HybridCacheOptions>>().Value;
             var connection = provider.GetRequiredService<CacheConnections>().To(options.Store);
-            return new LutraHybridCache(connection, options, standard, serializers, provider.GetTime());
+            return new LutraHybridCache(connection, options.PrefixIn(provider), options, standard, serializers, provider.GetTime());
         }));
 
         static bool IsUpToADay(TimeSpan timeout) => timeout >= TimeSpan.Zero && timeout <= TimeSpan.FromDays(1);

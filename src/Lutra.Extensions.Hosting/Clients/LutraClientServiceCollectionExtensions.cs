@@ -35,9 +35,8 @@ public static class LutraClientServiceCollectionExtensions
             .Configure<IServiceProvider>((settings, provider) => Bind(settings, name, provider));
         if (configure is not null)
             options.Configure(configure);
-        services.AddOptions<StartCheck>(name)
-            .Configure<IServiceProvider>((_, provider) => CheckSettings(provider, name, serviceKey)).ValidateOnStart();
-        return services;
+        services.AddSingleton(new RegisteredStore(serviceKey, name, provider => SettingsOf(provider, name).Prefix));
+        return services.CheckAtStart(provider => CheckSettings(provider, name, serviceKey));
     }
 
     // A test may have replaced the client, as with a node in memory, and then needs no settings for it.
@@ -66,9 +65,8 @@ public static class LutraClientServiceCollectionExtensions
         if ((configuration.GetConnectionString(name) ?? section[nameof(settings.Endpoints)]) is { } list)
             settings.Endpoints = list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
-        // Only a warning, because programs for 0.3.0 start with such settings.
-        foreach (var days in SettingsSection.BareDays(section))
-            provider.GetService<ILogger<LutraClient>>()?.DoubtfulSetting(name, days);
+        if (SettingsSection.BareDays(section).FirstOrDefault() is { } days)
+            throw new InvalidOperationException($"Lutra client '{name}': {days}");
     }
 
     private static LutraClient Create(IServiceProvider provider, string name)
@@ -76,7 +74,4 @@ public static class LutraClientServiceCollectionExtensions
         var options = SettingsOf(provider, name).ToOptions();
         return new(provider.GetService<ILogger<LutraClient>>() is { } logger ? options with { OnFailureReport = logger.Report } : options);
     }
-
-    /// <summary>Options without values. The host creates them before it starts any service.</summary>
-    private sealed class StartCheck;
 }

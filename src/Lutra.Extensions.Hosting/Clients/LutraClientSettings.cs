@@ -10,8 +10,11 @@ public sealed class LutraClientSettings
 
     private ClientCredentials? callback;
 
-    /// <summary>The servers, as <c>host:port</c> or URLs.</summary>
+    /// <summary>The servers, as <c>host:port</c> or URLs. With <see cref="CaFile"/> or <see cref="CertFile"/>, all use TLS.</summary>
     public IList<string> Endpoints { get; set; } = [];
+
+    /// <inheritdoc cref="LutraClientOptions.Prefix"/>
+    public string? Prefix { get; set; }
 
     /// <inheritdoc cref="LutraClientOptions.Transport"/>
     public LutraTransport Transport { get; set; } = Defaults.Transport;
@@ -67,13 +70,15 @@ public sealed class LutraClientSettings
             throw Invalid($"{nameof(UseTokenCallback)} cannot be combined with {nameof(User)} or {nameof(TokenFile)}.");
         if (KeyFile is not null && CertFile is null)
             throw Invalid($"{nameof(KeyFile)} is set, but {nameof(CertFile)} is not.");
+        var usesTls = !string.IsNullOrEmpty(CaFile) || !string.IsNullOrEmpty(CertFile);
         var options = new LutraClientOptions
         {
-            Endpoints = Client.Endpoints.ParseList(string.Join(',', Endpoints)),
+            Endpoints = Client.Endpoints.ParseList(string.Join(',', Endpoints), usesTls ? Uri.UriSchemeHttps : Uri.UriSchemeHttp),
+            Prefix = Prefix,
             Transport = Transport,
             Credentials = TokenFile is { Length: > 0 } ? ClientCredentials.FromTokenFile(TokenFile)
                 : User is null ? callback : new ClientCredentials(User, Password!),
-            Tls = CaFile is null && CertFile is null ? null : new ClientTlsOptions { Files = new TlsFiles(CertFile, KeyFile, CaFile) },
+            Tls = usesTls ? new ClientTlsOptions { Files = new TlsFiles(CertFile, KeyFile, CaFile) } : null,
             TlsNames = new(nameof(CaFile), nameof(CertFile), nameof(KeyFile)),
             Timeout = Timeout,
             AttemptTimeout = AttemptTimeout,
@@ -81,6 +86,7 @@ public sealed class LutraClientSettings
             AddIdempotencyKeys = AddIdempotencyKeys,
         };
         options.Validate();
+        options.RequireTls(CaFile is null ? nameof(CertFile) : nameof(CaFile));
         _ = options.Tls?.Load();
         return options;
     }

@@ -10,18 +10,23 @@ namespace Microsoft.AspNetCore.DataProtection;
 /// <summary>Keeps data protection keys in a store.</summary>
 public static class LutraDataProtectionBuilderExtensions
 {
+    private const string PrefixDefault = "data-protection/";
+
     /// <summary>
     /// Keeps the key ring in the store, so that all replicas can read each other's cookies and tokens. The keys are not encrypted unless
     /// one of the <c>ProtectKeysWith…</c> methods is called, too.
     /// </summary>
     /// <param name="store">The service key of the <see cref="ILutraClient"/>; null: the one without a key.</param>
-    /// <param name="prefix">Precedes the name of each key. Programs that share keys use the same.</param>
-    public static IDataProtectionBuilder PersistKeysToLutra(this IDataProtectionBuilder builder, string? store = null, string prefix = "data-protection/")
+    /// <param name="prefix">Precedes each key. Programs that share keys use the same. The default is below the application's prefix.</param>
+    public static IDataProtectionBuilder PersistKeysToLutra(
+        this IDataProtectionBuilder builder, string? store = null, string prefix = PrefixDefault)
     {
         var preload = new KeyRingPreload();
-        builder.Services.AddSingleton<IHostedService>(preload);
+        builder.Services.AddSingleton<IHostedService>(preload).CheckAtStart(provider => PrefixIn(provider));
         builder.Services.AddOptions<KeyManagementOptions>().Configure<IServiceProvider>((options, provider) =>
-            options.XmlRepository = new LutraXmlRepository(provider.GetStore(store), prefix, preload, options));
+            options.XmlRepository = new LutraXmlRepository(provider.GetStore(store), PrefixIn(provider), preload, options));
         return builder;
+
+        string PrefixIn(IServiceProvider provider) => provider.PrefixOf(store, prefix, PrefixDefault);
     }
 }

@@ -58,7 +58,15 @@ internal sealed class LutraXmlRepository(ILutraClient store, string prefix, KeyR
 
     private static XElement Read(KeyValue found)
     {
-        using var reader = XmlReader.Create(new StringReader(found.Text()), NoDtd);
-        return XElement.Load(reader);
+        try
+        {
+            using var reader = XmlReader.Create(new StringReader(found.Text()), NoDtd);
+            return XElement.Load(reader);
+        }
+        catch (XmlException invalid)
+        {
+            // It is not skipped, because it may be a damaged revocation.
+            throw new XmlException($"The key '{found.KeyText()}' in the key ring is not XML. Restore it, or delete it.", invalid);
+        }
     }
 }

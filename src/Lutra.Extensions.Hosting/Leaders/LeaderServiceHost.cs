@@ -15,6 +15,15 @@ internal sealed class LeaderServiceHost(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        // A service that starts later, such as a migration, may still fail the host.
+        if (services.GetService<IHostApplicationLifetime>() is { } lifetime)
+        {
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStarted, stoppingToken);
+            await Task.Delay(Timeout.Infinite, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!lifetime.ApplicationStarted.IsCancellationRequested)
+                return;
+        }
+
         var store = services.GetStore(options.Store);
         var reporter = new FailureReporter(
             ClientFailures.Of(store), $"The service or job '{name}' cannot run here for now.",

@@ -15,7 +15,7 @@ public static class LeaderServiceServiceCollectionExtensions
     /// Runs <typeparamref name="TService"/> in the process that wins the election <paramref name="name"/>. If that process stops or fails,
     /// another one runs it. Each run has a new instance and its own scope.
     /// </summary>
-    /// <param name="name">The election's name, which is also the prefix of its keys. The same in all processes.</param>
+    /// <param name="name">The election's name, which begins its keys below the application's prefix. The same in all processes.</param>
     /// <exception cref="ArgumentException">The name is empty, or an option is out of range.</exception>
     public static IServiceCollection AddLeaderService<
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TService>(
@@ -30,7 +30,7 @@ public static class LeaderServiceServiceCollectionExtensions
         services.TryAddScoped<TService>();
         services.TryAddSingleton(provider => new LeaderServiceFailures(provider.GetTime()));
         return services.AddSingleton<IHostedService>(provider => new LeaderServiceHost(
-            provider, name, options, static scope => scope.GetRequiredService<TService>(),
+            provider, provider.Qualify(options.Store, name), options, static scope => scope.GetRequiredService<TService>(),
             provider.Isolate(provider.GetRequiredService<ILogger<TService>>())));
     }
 }

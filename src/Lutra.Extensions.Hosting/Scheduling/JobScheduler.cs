@@ -68,6 +68,8 @@ internal sealed class JobScheduler(
             if (due > record.Next)
                 logger.JobRunsMissed(name, record.Next, due);
             record = record with { Next = schedule.After(due) };
+            if (due == record.Last?.Due)
+                return await key.TryWriteAsync(record, cancellationToken).ConfigureAwait(false);
             if (now - due > options.MaxLateness)
             {
                 logger.JobRunSkipped(name, due);

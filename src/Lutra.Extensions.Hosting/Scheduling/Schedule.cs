@@ -31,12 +31,21 @@ internal sealed class IntervalSchedule(TimeSpan interval) : Schedule
     public override DateTimeOffset Latest(DateTimeOffset due, DateTimeOffset now) => now.AddTicks(-((now - due).Ticks % interval.Ticks));
 }
 
+/// <summary>
+/// Matches the expression against the zone's clock, and asks the zone only for its offset at an instant. For a local time, .NET gives wrong
+/// answers where the winter is a negative saving, as in Dublin. A time that the clocks skip is due at the change. One that they repeat is
+/// due once, unless the expression has a range or a step within the day.
+/// </summary>
 internal sealed class CronSchedule : Schedule
 {
     private const int FieldsWithSeconds = 6;
+    private const int FieldsOfDate = 3;
+
+    private static readonly TimeSpan Day = TimeSpan.FromDays(1);
 
     private readonly CronExpression expression;
     private readonly TimeZoneInfo zone;
+    private readonly bool repeats;
 
     /// <exception cref="FormatException">The expression is invalid, or never due.</exception>
     public CronSchedule(string cron, TimeZoneInfo zone)
@@ -44,6 +53,8 @@ internal sealed class CronSchedule : Schedule
         var fields = cron.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
         expression = CronExpression.Parse(cron, fields.Length == FieldsWithSeconds ? CronFormat.IncludeSeconds : CronFormat.Standard);
         this.zone = zone;
+        repeats = fields.SkipLast(FieldsOfDate).Any(field => field.AsSpan().ContainsAny("*?-/"))
+            || fields[0].ToUpperInvariant() is "@HOURLY" or "@EVERY_MINUTE" or "@EVERY_SECOND";
         Text = $"{string.Join(' ', fields)} {zone.Id}";
         if (After(DateTimeOffset.UnixEpoch) == DateTimeOffset.MaxValue)
             throw new FormatException("No date matches it.");
@@ -53,9 +64,48 @@ internal sealed class CronSchedule : Schedule
 
     public override DateTimeOffset First(DateTimeOffset since, DateTimeOffset? lastDue) => After(lastDue > since ? lastDue.Value : since);
 
-    public override DateTimeOffset After(DateTimeOffset due) =>
-        expression.GetNextOccurrence(due, zone)?.ToUniversalTime() ?? DateTimeOffset.MaxValue;
+    public override DateTimeOffset After(DateTimeOffset due)
+    {
+        var clock = MatchAfter(due + zone.GetUtcOffset(due));
+        while (clock is { } passed && FirstShown(passed) <= due)
+            clock = MatchAfter(passed);
+        if (clock is null)
+            return DateTimeOffset.MaxValue;
 
-    public override DateTimeOffset Latest(DateTimeOffset due, DateTimeOffset now) =>
-        expression.GetPreviousOccurrence(now, zone, inclusive: true) is { } latest && latest > due ? latest.ToUniversalTime() : due;
+        // The clocks may go back before then, and show a matching time again.
+        var (next, offset) = (FirstShown(clock.Value), zone.GetUtcOffset(due + Day));
+        for (var again = MatchAfter(due + offset) - offset; repeats && again < next; again = MatchAfter(again.Value + offset) - offset)
+        {
+            if (zone.GetUtcOffset(again.Value) == offset)
+                return again.Value;
+        }
+
+        return next;
+    }
+
+    // It uses only After, so that both agree on which times there are.
+    public override DateTimeOffset Latest(DateTimeOffset due, DateTimeOffset now)
+    {
+        var back = TimeSpan.FromSeconds(1);
+        while (back < now - due && After(now - back) > now)
+            back *= 2;
+        for (var next = After(back < now - due ? now - back : due); next <= now; next = After(next))
+            due = next;
+        return due;
+    }
+
+    /// <summary>Times of the clock are written as if they were in UTC.</summary>
+    private DateTimeOffset? MatchAfter(DateTimeOffset clock) => expression.GetNextOccurrence(clock.UtcDateTime);
+
+    /// <summary>The first instant at which the clock shows a time, or a later one.</summary>
+    private DateTimeOffset FirstShown(DateTimeOffset clock)
+    {
+        var (before, after) = (zone.GetUtcOffset(clock - Day), zone.GetUtcOffset(clock + Day));
+        if (zone.GetUtcOffset(clock - before) == before)
+            return clock - before;
+        var instant = clock - after;
+        while (zone.GetUtcOffset(instant) == before)
+            instant = instant.AddSeconds(1);
+        return instant;
+    }
 }

@@ -78,9 +78,10 @@ public static class ScheduledJobServiceCollectionExtensions
         return services.AddSingleton<IHostedService>(provider =>
         {
             var logger = provider.Isolate(provider.GetRequiredService<ILogger<TJob>>());
-            var scheduler = new JobScheduler(provider, typeof(TJob), name, schedule, options, logger);
+            var key = provider.Qualify(options.Store, name);
+            var scheduler = new JobScheduler(provider, typeof(TJob), key, schedule, options, logger);
             var election = new LeaderServiceOptions { Store = options.Store, TimeToLive = options.TimeToLive };
-            return new LeaderServiceHost(provider, name, election, _ => scheduler, logger);
+            return new LeaderServiceHost(provider, key, election, _ => scheduler, logger);
         });
     }
 

@@ -9,6 +9,7 @@ internal static class PatientClient
         new(new LutraClientOptions
         {
             Endpoints = Endpoints.ParseList(endpoints),
+            Prefix = "",
             Transport = transport,
             Credentials = user,
             Timeout = TimeSpan.FromMinutes(2),

@@ -171,6 +171,8 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
             || await stored.ReadSnapshotAsync(end, ending).ConfigureAwait(false) is not { } content)
             throw ForeignKeys();
 
+        if (!json.Enums.IsEmpty)
+            await stored.UpdateEnumsAsync(json.Enums.AddTo, ending).ConfigureAwait(false);
         snapshots.Forget();
         status.Seniority.Load(end);
 

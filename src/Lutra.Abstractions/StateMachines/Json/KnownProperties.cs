@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Lutra.Abstractions.Values;
 
 namespace Lutra.Abstractions.StateMachines.Json;
 
@@ -31,12 +32,12 @@ internal sealed class KnownProperties
         members =
         [
             .. contract.Properties.Where(property => property.Get is not null || property.Set is not null).Select(property => new Member(
-                property.Name, Encoding.UTF8.GetBytes(property.Name), StateShape.IsRestored(property, contract) && !MayBeOmitted(property),
+                property.Name, Encoding.UTF8.GetBytes(property.Name), JsonMembers.IsRestored(property, contract) && !MayBeOmitted(property),
                 property.CustomConverter is null ? Of(property.PropertyType) : null)),
         ];
 
         KnownProperties? Of(Type? type) =>
-            StateShape.CompositeOf(type, contract.Options) is { } part ? built.GetValueOrDefault(part.Type) ?? new(part, built) : null;
+            JsonMembers.CompositeOf(type, contract.Options) is { } part ? built.GetValueOrDefault(part.Type) ?? new(part, built) : null;
     }
 
     private string Discriminator => contract.PolymorphismOptions?.TypeDiscriminatorPropertyName ?? "$type";

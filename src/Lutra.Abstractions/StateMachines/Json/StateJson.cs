@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Lutra.Abstractions.StateMachines.Log;
+using Lutra.Abstractions.Values;
 
 namespace Lutra.Abstractions.StateMachines.Json;
 
@@ -21,6 +22,8 @@ internal abstract class StateJson
             NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
         };
     }
+
+    public abstract EnumNumbers Enums { get; }
 
     public abstract object NewState();
 
@@ -86,7 +89,8 @@ internal sealed class StateJson<TState, TCommand, TResult> : StateJson
     /// <exception cref="StateMachineException">JSON would lose a part of the types.</exception>
     public StateJson(JsonSerializerOptions options)
     {
-        options = new JsonSerializerOptions(options) { TypeInfoResolver = options.TypeInfoResolver?.WithAddedModifier(StateShape.Guard) };
+        var resolver = options.TypeInfoResolver?.WithAddedModifier(JsonMembers.RefuseDerived);
+        options = new JsonSerializerOptions(options) { TypeInfoResolver = resolver };
         options.MakeReadOnly();
         (stateType, commandType) = (ContractOf<TState>(options), ContractOf<TCommand>(options));
         var initial = new TState();
@@ -95,8 +99,7 @@ internal sealed class StateJson<TState, TCommand, TResult> : StateJson
         Refuse(StateShape.LostComparers(stateType, initial, Load(Save(initial))));
     }
 
-    /// <summary>What JSON loses of the types, in a program that gets warnings instead of a refusal.</summary>
-    public List<string> Losses { get; } = [];
+    public override EnumNumbers Enums => field ??= new(stateType, commandType);
 
     public override object NewState() => new TState();
 
@@ -156,12 +159,9 @@ internal sealed class StateJson<TState, TCommand, TResult> : StateJson
         }
     }
 
-    // Native programs with such types ran with earlier releases, which lacked the metadata to see them.
-    private void Refuse(IEnumerable<string> losses)
+    private static void Refuse(IEnumerable<string> losses)
     {
-        if (StateShape.IsNativeAot)
-            Losses.AddRange(losses);
-        else if (losses.FirstOrDefault() is { } loss)
+        if (losses.FirstOrDefault() is { } loss)
             throw new StateMachineException(loss);
     }
 

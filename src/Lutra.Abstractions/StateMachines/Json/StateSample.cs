@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Lutra.Abstractions.Values;
 
 namespace Lutra.Abstractions.StateMachines.Json;
 
@@ -64,21 +65,21 @@ internal sealed class StateSample
         var (value, contract, place) = whole;
         if (contract.Kind == JsonTypeInfoKind.Object)
         {
-            return contract.Properties.Where(property => property.CustomConverter is null && StateShape.IsRestored(property, contract))
+            return contract.Properties.Where(property => property.CustomConverter is null && JsonMembers.IsRestored(property, contract))
                 .Select(each => PartOf(each.Get!(value), each.PropertyType, contract.Options, new(contract.Type, each.Name)));
         }
 
         var elements = contract.Kind == JsonTypeInfoKind.Dictionary ? (value as IDictionary)?.Values : value as IEnumerable;
-        return elements is null || StateShape.CompositeOf(contract.ElementType, contract.Options) is null
+        return elements is null || JsonMembers.CompositeOf(contract.ElementType, contract.Options) is null
             ? []
             : elements.Cast<object?>().Take(ElementsMax).Select(element => PartOf(element, contract.ElementType, contract.Options, place));
     }
 
     private static Part? PartOf(object? value, Type? declared, JsonSerializerOptions options, Place place)
     {
-        if (value is null || StateShape.CompositeOf(declared, options) is not { } contract)
+        if (value is null || JsonMembers.CompositeOf(declared, options) is not { } contract)
             return null;
-        var derived = contract.PolymorphismOptions is null ? null : StateShape.CompositeOf(value.GetType(), options);
+        var derived = contract.PolymorphismOptions is null ? null : JsonMembers.CompositeOf(value.GetType(), options);
         return new(value, derived ?? contract, place);
     }
 

@@ -1,12 +1,9 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
-using System.Reflection;
-using System.Runtime;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Lutra.Abstractions.Values;
 using Lutra.StateMachines;
 
 namespace Lutra.Abstractions.StateMachines.Json;
@@ -23,14 +20,8 @@ internal static class StateShape
         DynamicallyAccessedMemberTypes.PublicFields | DynamicallyAccessedMemberTypes.NonPublicFields
         | DynamicallyAccessedMemberTypes.PublicProperties | DynamicallyAccessedMemberTypes.NonPublicProperties;
 
-    private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
-
     private static readonly Type[] Stacks =
         [typeof(Stack<>), typeof(ConcurrentStack<>), typeof(ImmutableStack<>), typeof(IImmutableStack<>)];
-
-    /// <summary>Whether the program was compiled with Native AOT, which keeps the metadata only of members that code asks for.</summary>
-    /// <remarks>RuntimeFeature cannot tell, because it gives the same answers when such a project runs under the JIT compiler.</remarks>
-    public static bool IsNativeAot => !RuntimeFeature.IsDynamicCodeSupported && JitInfo.GetCompiledMethodCount() == 0;
 
     /// <summary>Describes such data in a type and in those that it contains.</summary>
     /// <exception cref="StateMachineException">One of the types is a stack.</exception>
@@ -44,38 +35,11 @@ internal static class StateShape
         static Type WithMembers([DynamicallyAccessedMembers(CheckedMembers)] Type type) => type;
     }
 
-    /// <summary>Makes a contract refuse an object of a derived type, which it would write as one of its own.</summary>
-    public static void Guard(JsonTypeInfo contract)
-    {
-        if (contract is not { Kind: JsonTypeInfoKind.Object, Type.IsSealed: false })
-            return;
-        contract.OnSerializing += value =>
-        {
-            if (value.GetType() != contract.Type)
-            {
-                var name = value.GetType().Name;
-                throw new JsonException(
-                    $"It would turn a {name} into a {contract.Type.Name}. Mark that type [JsonDerivedType(typeof({name}), \"{name}\")].");
-            }
-        };
-    }
-
     /// <summary>Describes the collections among the properties of a state that have lost their comparers.</summary>
     public static IEnumerable<string> LostComparers(JsonTypeInfo contract, object saved, object loaded) => contract.Properties
         .Where(property => ComparerOf(property.Get?.Invoke(saved)) is { } comparer && comparer != ComparerOf(property.Get!(loaded)))
         .Select(property => $"{contract.Type.Name}.{property.Name} would lose its comparer, because JSON creates a new collection. "
             + "Mark it [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)], and let it begin empty.");
-
-    /// <summary>The contract of an object or a collection; null for a type that a converter writes as a whole.</summary>
-    public static JsonTypeInfo? CompositeOf(Type? type, JsonSerializerOptions options) =>
-        type is not null && options.TryGetTypeInfo(Nullable.GetUnderlyingType(type) ?? type, out var contract)
-        && contract.Kind != JsonTypeInfoKind.None ? contract : null;
-
-    /// <summary>Whether JSON both writes and reads a property, unlike one that is computed.</summary>
-    public static bool IsRestored(JsonPropertyInfo property, JsonTypeInfo contract) => property.Get is not null
-        && (property.Set is not null || property.AssociatedParameter is not null || contract.Type.IsAbstract
-            || (property.ObjectCreationHandling ?? contract.PreferredPropertyObjectCreationHandling
-                ?? contract.Options.PreferredObjectCreationHandling) == JsonObjectCreationHandling.Populate);
 
     [DynamicDependency("Comparer", typeof(Dictionary<,>))]
     [DynamicDependency("Comparer", typeof(HashSet<>))]
@@ -100,15 +64,15 @@ internal static class StateShape
             yield break;
         if (contract.Kind == JsonTypeInfoKind.Enumerable && type.IsGenericType && Stacks.Contains(type.GetGenericTypeDefinition()))
             throw new StateMachineException("JSON reverses a stack each time that it is loaded. Use a List instead.");
-        for (var level = type; contract.Kind == JsonTypeInfoKind.Object && level is not null; level = level.BaseType)
+        foreach (var lost in JsonMembers.UnrestoredFields(contract))
         {
-            if (Array.Find(level.GetFields(Declared), field => !IsIgnored(field) && !IsRestored(field, contract)) is { } lost)
-            {
-                var advice = level.Namespace?.Split('.')[0] == nameof(System)
-                    ? "Use another type, such as a record, a List or a SortedSet."
-                    : "Make it a public property with a public setter. Only a cache, which a restart may empty, can have [JsonIgnore].";
-                yield return $"{type.Name}.{NameOf(lost.Name)} would be lost, because JSON does not restore it. {advice}";
-            }
+            // The other fields of a collection may hold its elements.
+            if (contract.Kind != JsonTypeInfoKind.Object && !lost.IsPublic && !lost.Name.StartsWith('<'))
+                continue;
+            var advice = JsonMembers.IsOfRuntime(lost) ? "Use another type, such as a record, a List or a SortedSet."
+                : contract.Kind != JsonTypeInfoKind.Object ? "Use a class that contains the collection, or mark the member [JsonIgnore]."
+                : "Make it a public property with a public setter. Only a cache, which a restart may empty, can have [JsonIgnore].";
+            yield return $"{type.Name}.{JsonMembers.NameOf(lost.Name)} would be lost, because JSON does not restore it. {advice}";
         }
 
         var parts = contract.Properties.Where(property => property is { Get: not null, CustomConverter: null })
@@ -117,23 +81,4 @@ internal static class StateShape
         foreach (var loss in parts.OfType<Type>().SelectMany(part => LossesOf(part, options, seen)))
             yield return loss;
     }
-
-    private static bool IsIgnored(FieldInfo field) =>
-        field.FieldType.IsAssignableTo(typeof(Delegate))
-        || field.DeclaringType!.GetProperties(Declared).Where(property => IsSame(field, property.Name)).Append<MemberInfo>(field)
-            .Any(member => member.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always });
-
-    private static bool IsRestored(FieldInfo field, JsonTypeInfo contract) => contract.Properties.Any(property =>
-        IsRestored(property, contract) && IsSame(field, (property.AttributeProvider as MemberInfo)?.Name ?? property.Name));
-
-    private static bool IsSame(FieldInfo field, string member) =>
-        NameOf(field.Name).Equals(NameOf(member), StringComparison.OrdinalIgnoreCase);
-
-    // The field of the property Seats may be <Seats>k__BackingField, seats, _seats or m_seats.
-    private static string NameOf(string field) => field switch
-    {
-        ['<', ..] => field[1..field.IndexOf('>', StringComparison.Ordinal)],
-        ['m', '_', ..] => field[2..],
-        _ => field.TrimStart('_'),
-    };
 }

@@ -113,6 +113,20 @@ internal sealed class StoredMachine
     public static KeyReader KeysAt(ILutraClient client, Revision revision, CancellationToken cancellationToken) => range =>
         new RangePager(client) { FirstPageKeys = 8 }.KeysAsync(new RangeOperation(range, Revision: revision), cancellationToken);
 
+    /// <summary>Updates the record of the enums. A process that cannot write still checks its own against it.</summary>
+    public async Task UpdateEnumsAsync(Func<KeyValue?, byte[]> update, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await client.UpdateAsync(Encoding.UTF8.GetBytes($"{Prefix}enums"), update, cancellationToken).ConfigureAwait(false);
+        }
+        catch (LutraException refused)
+            when (refused.Error is LutraError.Denied or LutraError.ReadOnly or LutraError.NoSpace or LutraError.QuotaExceeded)
+        {
+            // The next process that can write adds them.
+        }
+    }
+
     /// <summary>Whether the prefix has no keys, except for the chunks of an unfinished creation.</summary>
     public async Task<bool> IsEmptyAsync(Revision revision, CancellationToken cancellationToken)
     {

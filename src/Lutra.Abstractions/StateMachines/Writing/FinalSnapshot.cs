@@ -5,7 +5,7 @@ using Lutra.Abstractions.StateMachines.Log;
 namespace Lutra.Abstractions.StateMachines.Writing;
 
 /// <summary>
-/// Gets the commands that a stopping host has applied into a snapshot, so that its successor does not apply them with other code. It also
+/// Gets the commands that a stopping copy has applied into a snapshot, so that its successor does not apply them with other code. It also
 /// waits for a snapshot of another process, which may need this host's node for its majority.
 /// </summary>
 internal sealed class FinalSnapshot(
@@ -19,9 +19,12 @@ internal sealed class FinalSnapshot(
     /// <summary>Whether it timed out, so that disposing the copy must not wait either.</summary>
     public bool IsOutOfTime { get; private set; }
 
+    public bool HasBegun { get; private set; }
+
     /// <summary>Returns within a bounded time, and reports a failure as a warning.</summary>
     public async Task TakeAsync(CancellationToken cancellationToken)
     {
+        HasBegun = true;
         var failure = await TryTakeAsync(cancellationToken).ConfigureAwait(false);
         IsOutOfTime = cancellationToken.IsCancellationRequested || failure is OperationCanceledException;
 

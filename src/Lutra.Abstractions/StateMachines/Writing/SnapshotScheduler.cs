@@ -26,15 +26,6 @@ internal sealed class SnapshotScheduler(
             await InviteOrRequestAsync(seen, responseTime, dueSince, ending).ConfigureAwait(false);
     }
 
-    /// <summary>For a copy that is being disposed. Otherwise, processes that submit a command and exit would never trim the log.</summary>
-    public async Task RequestIfLogIsLongAsync(CancellationToken cancellationToken)
-    {
-        await follower.FinishBatchAsync(cancellationToken).ConfigureAwait(false);
-        var seen = status.Current;
-        if (seen.HasOwnCommands && !IsLeaving && policy.IsDueBySize(seen, status.State))
-            await InviteOrRequestAsync(seen, policy.ResponseTime, Stopwatch.GetTimestamp(), cancellationToken).ConfigureAwait(false);
-    }
-
     /// <summary>Invites the earlier processes, until there is a snapshot after <paramref name="seen"/> or this is the senior.</summary>
     /// <returns>Whether none of them is running, so that the snapshot is this copy's task.</returns>
     public async Task<bool> InviteAsync(CopyStatus.Progress seen, TimeSpan responseTime, CancellationToken cancellationToken)

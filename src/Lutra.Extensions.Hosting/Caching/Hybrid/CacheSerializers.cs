@@ -8,6 +8,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Lutra.Abstractions.Values;
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -27,30 +28,14 @@ internal sealed class CacheSerializers(IServiceProvider services, JsonSerializer
 
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Trimmed programs disable reflection by default.")]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "The same.")]
-    private static JsonSerializerOptions Reflecting(Type type) => JsonSerializer.IsReflectionEnabledByDefault
-        ? new(JsonSerializerOptions.Default)
-        {
-            IncludeFields = true,
-            TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { OmitDelegateFields } },
-        }
+    private static JsonTypeInfo<T> Reflecting<T>() => JsonSerializer.IsReflectionEnabledByDefault
+        ? ReflectedJson.ForWriting<T>()
         : throw new InvalidOperationException(
-            $"Caching {type} needs JSON metadata. Set {nameof(LutraHybridCacheOptions.JsonSerializerOptions)} to a context's.");
+            $"Caching {typeof(T)} needs JSON metadata. Set {nameof(LutraHybridCacheOptions.JsonSerializerOptions)} to a context's.");
 
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "It resolves nothing if reflection is disabled.")]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "The same.")]
     private static IJsonTypeInfoResolver? DefaultResolver() => JsonSerializerOptions.Default.TypeInfoResolver;
-
-    // JSON cannot write a delegate. Microsoft's cache accepts one in a field, because it ignores the fields of a type that has properties.
-    private static void OmitDelegateFields(JsonTypeInfo type)
-    {
-        if (!type.Properties.Any(member => member.AttributeProvider is PropertyInfo))
-            return;
-        foreach (var member in type.Properties.ToArray())
-        {
-            if (member.AttributeProvider is FieldInfo && member.PropertyType.IsAssignableTo(typeof(Delegate)))
-                type.Properties.Remove(member);
-        }
-    }
 
     // AddHybridCache, which a library may call too, registers defaults. They turn null text into empty text, and know other JSON options.
     private static bool IsOwn(object service) => service.GetType().Namespace != "Microsoft.Extensions.Caching.Hybrid.Internal";
@@ -63,12 +48,16 @@ internal sealed class CacheSerializers(IServiceProvider services, JsonSerializer
             return new Plain();
         foreach (var factory in services.GetServices<IHybridCacheSerializerFactory>().Reverse())
         {
-            if ((json is null || IsOwn(factory)) && factory.TryCreateSerializer<T>(out var created))
+            if (IsOwn(factory) && factory.TryCreateSerializer<T>(out var created))
                 return created;
         }
 
         var options = json ?? Registered(typeof(IHybridCacheSerializer<T>)) ?? Registered(typeof(IHybridCacheSerializer<>));
-        return new Json<T>((JsonTypeInfo<T>)(options ?? Reflecting(typeof(T))).GetTypeInfo(typeof(T)));
+        if (options is null)
+            return new Json<T>(Reflecting<T>());
+        options = new(options);
+        options.MakeReadOnly();
+        return new Json<T>((JsonTypeInfo<T>)options.GetTypeInfo(typeof(T)));
     }
 
     // Microsoft's cache takes its JSON options from keyed services.
@@ -108,9 +97,9 @@ internal sealed class CacheSerializers(IServiceProvider services, JsonSerializer
     private sealed class Json<T>(JsonTypeInfo<T> type) : IHybridCacheSerializer<T>
     {
         public T Deserialize(ReadOnlySequence<byte> source) =>
-            JsonSerializer.Deserialize(source.IsSingleSegment ? source.FirstSpan : source.ToArray(), type)!;
+            LosslessJson.Read(source.IsSingleSegment ? source.FirstSpan : source.ToArray(), type)!;
 
-        public void Serialize(T value, IBufferWriter<byte> target) => target.Write(JsonSerializer.SerializeToUtf8Bytes(value, type));
+        public void Serialize(T value, IBufferWriter<byte> target) => target.Write(LosslessJson.Write(value, type));
     }
 }
 #endif

@@ -32,8 +32,8 @@ internal sealed class LutraHybridCache : HybridCache, IAsyncDisposable, IDisposa
     private readonly MemoryCache local;
 
     public LutraHybridCache(
-        CacheConnection connection, LutraHybridCacheOptions options, HybridCacheOptions standard, CacheSerializers serializers,
-        TimeProvider time)
+        CacheConnection connection, string prefix, LutraHybridCacheOptions options, HybridCacheOptions standard,
+        CacheSerializers serializers, TimeProvider time)
     {
         (this.standard, this.serializers, logger) = (standard, serializers, connection.Logger);
         defaults = new HybridCacheEntryOptions
@@ -42,11 +42,11 @@ internal sealed class LutraHybridCache : HybridCache, IAsyncDisposable, IDisposa
             Expiration = options.DefaultEntryOptions?.Expiration ?? standard.DefaultEntryOptions?.Expiration,
             LocalCacheExpiration = LocalLifetimeOf(options.DefaultEntryOptions) ?? LocalLifetimeOf(standard.DefaultEntryOptions),
         };
-        entries = new TaggedStore(connection, options.Prefix, options.StoreLimitOf, options.StoreTimeout, time);
+        entries = new TaggedStore(connection, prefix, options.StoreLimitOf, options.StoreTimeout, time);
         feed = new CacheFeed(entries);
         claims = new EntryClaims(entries, options.SharedComputationTimeout);
         invalidations = new Invalidations(connection.Store, entries.Keys, options.MaxStaleness);
-        metrics = new CacheMetrics(options.Prefix, entries.Budget);
+        metrics = new CacheMetrics(prefix, entries.Budget);
         local = new MemoryCache(new MemoryCacheOptions { SizeLimit = options.LocalCacheBytes, Clock = new Clock(time) });
     }
 

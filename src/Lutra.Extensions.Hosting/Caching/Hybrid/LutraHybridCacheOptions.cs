@@ -1,5 +1,6 @@
 #if NET9_0_OR_GREATER
 using System.Text.Json;
+using Lutra.Extensions.Hosting;
 using Microsoft.Extensions.Caching.Hybrid;
 
 namespace Lutra;
@@ -7,14 +8,15 @@ namespace Lutra;
 /// <summary>Where a <see cref="HybridCache"/> keeps its entries, and how long it trusts its memory.</summary>
 public sealed class LutraHybridCacheOptions
 {
+    private const string PrefixDefault = "hybrid-cache/";
     private const long DefaultBytes = 100L << 20;
     private const long DefaultStoreBytesMax = 1L << 30;
 
     /// <summary>The service key of the <see cref="ILutraClient"/>; null: the one without a key.</summary>
     public string? Store { get; set; }
 
-    /// <summary>Precedes all keys of the cache. Replicas that share entries use the same. Default: "hybrid-cache/".</summary>
-    public string Prefix { get; set; } = "hybrid-cache/";
+    /// <summary>Precedes all keys of the cache. Default: "hybrid-cache/", below the application's prefix.</summary>
+    public string Prefix { get; set; } = PrefixDefault;
 
     /// <summary>For what a call leaves unset. Default: those of <see cref="HybridCacheOptions"/>, or else 5 minutes.</summary>
     public HybridCacheEntryOptions? DefaultEntryOptions { get; set; }
@@ -40,7 +42,7 @@ public sealed class LutraHybridCacheOptions
 
     /// <summary>
     /// The most that the cache takes in the store, history included. Further values stay in memory. Default: an eighth of the quota or the
-    /// disk, up to 1 GiB; 100 MiB if neither is known.
+    /// disk, up to 1 GiB; 100 MiB if neither is known; and at most a quarter of the quota of a prefix around the cache.
     /// </summary>
     public long? StoreBytes { get; set; }
 
@@ -51,6 +53,8 @@ public sealed class LutraHybridCacheOptions
     public JsonSerializerOptions? JsonSerializerOptions { get; set; }
 
     internal long? OwnLocalCacheBytes { get; set; }
+
+    internal string PrefixIn(IServiceProvider services) => services.PrefixOf(Store, Prefix, PrefixDefault);
 
     internal long StoreLimitOf(long? safeShare) => StoreBytes ?? Math.Min(safeShare ?? DefaultBytes, DefaultStoreBytesMax);
 }

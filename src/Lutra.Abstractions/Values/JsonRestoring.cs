@@ -1,0 +1,67 @@
+using System.Collections;
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Lutra.Abstractions.Values;
+
+/// <summary>Makes a contract read back what it writes: members without a public setter, and stacks in their order.</summary>
+[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Members whose metadata was trimmed stay as JSON reads them.")]
+[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "The methods of stacks are kept.")]
+[UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Dynamic code is used only where it is supported.")]
+internal static class JsonRestoring
+{
+    public static void Modify(JsonTypeInfo contract)
+    {
+        if (contract.Kind == JsonTypeInfoKind.Enumerable && contract.Type.IsGenericType)
+            KeepOrderOfStack(contract, contract.Type.GetGenericTypeDefinition());
+        if (contract.Options.IgnoreReadOnlyProperties)
+            return;
+        if (RuntimeFeature.IsDynamicCodeSupported)
+            GetOnlyCollections.AddSetters(contract);
+        foreach (var property in contract.Properties)
+        {
+            if (property is { Get: not null, IsExtensionData: false, AttributeProvider: MemberInfo member }
+                && !JsonMembers.IsRestored(property, contract) && !JsonMembers.IsIgnored(member))
+                property.Set = SetterOf(property, member);
+        }
+    }
+
+    /// <returns>Null for a computed property.</returns>
+    private static Action<object, object?>? SetterOf(JsonPropertyInfo property, MemberInfo member)
+    {
+        if (member is PropertyInfo { SetMethod: not null } hidden)
+            return hidden.SetValue;
+        var field = JsonMembers.FieldsOf(member.DeclaringType).FirstOrDefault(field =>
+            JsonMembers.IsSame(field, property) && field.FieldType == property.PropertyType && !JsonMembers.IsIgnored(field));
+        return field is null ? null : field.SetValue;
+    }
+
+    // JSON writes a stack from the top, and pushes the elements in that order.
+    [DynamicDependency(DynamicallyAccessedMemberTypes.PublicMethods, typeof(Stack<>))]
+    [DynamicDependency(DynamicallyAccessedMemberTypes.PublicMethods, typeof(ConcurrentStack<>))]
+    private static void KeepOrderOfStack(JsonTypeInfo contract, Type generic)
+    {
+        if (generic == typeof(Stack<>) || generic == typeof(ConcurrentStack<>))
+            contract.OnDeserialized = Reverse;
+        else if (generic == typeof(ImmutableStack<>) || generic == typeof(IImmutableStack<>))
+            contract.OnSerializing = contract.OnDeserialized = Refuse;
+
+        static void Reverse(object stack)
+        {
+            var (elements, push) = (((IEnumerable)stack).Cast<object?>().ToList(), stack.GetType().GetMethod("Push")!);
+            stack.GetType().GetMethod("Clear")!.Invoke(stack, null);
+            elements.ForEach(element => push.Invoke(stack, [element]));
+        }
+
+        void Refuse(object stack)
+        {
+            if (((IEnumerable)stack).Cast<object?>().Skip(1).Any())
+                throw new JsonException($"JSON reverses an ImmutableStack<{contract.ElementType!.Name}>. Use a Stack or an ImmutableList.");
+        }
+    }
+}
