@@ -1,5 +1,5 @@
 // A reservation service whose state is a C# class, replicated between the service's own processes. One is enough to try it:
-//   dotnet run --project samples/Seats -- --urls http://localhost:5001 --Lutra:Directory=data --Lutra:HistoryRetention=1h
+//   dotnet run --project samples/Seats -- --urls http://localhost:5001 --environment Development
 //   curl -X PUT localhost:5001/seats/ann
 // docs/dotnet/embedding.md has the settings for three.
 using Lutra;

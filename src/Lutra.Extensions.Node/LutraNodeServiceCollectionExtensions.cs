@@ -3,6 +3,7 @@ using System.Reflection;
 using Lutra;
 using Lutra.Abstractions.Coordination;
 using Lutra.Extensions.Hosting;
+using Lutra.Extensions.Hosting.Configuration;
 using Lutra.Extensions.Hosting.Health;
 using Lutra.Extensions.Node;
 using Lutra.Node.Model.Options;
@@ -37,6 +38,7 @@ public static class LutraNodeServiceCollectionExtensions
             services.AddSingleton(provider => provider.GetRequiredService<HostedNode>().Node);
             services.AddSingleton<ILutraClient>(provider => provider.GetRequiredService<LutraNode>());
             services.AddSingleton(new RegisteredStore(Key: null, SettingsSection.Node, provider => SettingsOf(provider).Prefix));
+            SettingsGuard.AddTo(services);
             services.AddSingleton<NodeLog>();
             services.AddSingleton<NodeWarnings>();
             services.AddHostedService(provider => provider.GetRequiredService<HostedNode>());

@@ -3,7 +3,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Lutra.Abstractions.StateMachines.Json;
 using Lutra.Abstractions.StateMachines.Log;
-using Lutra.StateMachines;
 
 namespace Lutra;
 

@@ -10,7 +10,7 @@ internal static partial class RestUsage
     public static ValueTask<PrefixSpace> MeasureAsync(RestEndpoint server, string prefix, CancellationToken cancellationToken)
     {
         var target = $"{OperatorPaths.Usage}?limit=1&prefix={Uri.EscapeDataString(prefix)}";
-        return server.AskAsync(target, Json.Default.Reply, SpaceOf, cancellationToken);
+        return server.AskAsync(target, UsageJson.Default.Reply, SpaceOf, cancellationToken);
 
         PrefixSpace SpaceOf(Reply reply)
         {
@@ -30,5 +30,5 @@ internal static partial class RestUsage
         RespectNullableAnnotations = true,
         RespectRequiredConstructorParameters = true)]
     [JsonSerializable(typeof(Reply))]
-    private sealed partial class Json : JsonSerializerContext;
+    private sealed partial class UsageJson : JsonSerializerContext;
 }

@@ -2,6 +2,7 @@ using Lutra;
 using Lutra.Client;
 using Lutra.Extensions.Hosting;
 using Lutra.Extensions.Hosting.Clients;
+using Lutra.Extensions.Hosting.Configuration;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -35,6 +36,7 @@ public static class LutraClientServiceCollectionExtensions
             .Configure<IServiceProvider>((settings, provider) => Bind(settings, name, provider));
         if (configure is not null)
             options.Configure(configure);
+        SettingsGuard.AddTo(services);
         services.AddSingleton(new RegisteredStore(serviceKey, name, provider => SettingsOf(provider, name).Prefix));
         return services.CheckAtStart(provider => CheckSettings(provider, name, serviceKey));
     }

@@ -12,9 +12,9 @@ public static class LutraConfigurationExtensions
     /// once.
     /// </summary>
     /// <param name="endpoints">The servers, such as <c>db1:2379,db2:2379</c>.</param>
-    /// <param name="optional">Start without these keys if no server answers.</param>
+    /// <param name="optional">Start without these keys if there are none, or no server answers.</param>
     /// <param name="reloadOnChange">Follow changes, for <c>IOptionsMonitor</c> and other readers of the configuration.</param>
-    /// <exception cref="LutraException">The keys are not optional, and the store is unavailable or denies the read.</exception>
+    /// <exception cref="LutraException">The keys are not optional, and are missing or cannot be read.</exception>
     public static IConfigurationBuilder AddLutra(
         this IConfigurationBuilder builder, string endpoints, string prefix, bool optional = false, bool reloadOnChange = false) =>
         builder.AddLutra(endpoints, prefix, new LutraConfigurationOptions { Optional = optional, ReloadOnChange = reloadOnChange });
@@ -23,7 +23,7 @@ public static class LutraConfigurationExtensions
     /// Adds keys of a store that the caller owns, such as a client with TLS and credentials. See <see cref="AddLutra(IConfigurationBuilder,
     /// string, string, bool, bool)"/>.
     /// </summary>
-    /// <exception cref="LutraException">The keys are not optional, and the store is unavailable or denies the read.</exception>
+    /// <exception cref="LutraException">The keys are not optional, and are missing or cannot be read.</exception>
     public static IConfigurationBuilder AddLutra(
         this IConfigurationBuilder builder, ILutraClient store, string prefix, bool optional = false, bool reloadOnChange = false) =>
         builder.AddLutra(store, prefix, new LutraConfigurationOptions { Optional = optional, ReloadOnChange = reloadOnChange });

@@ -3,11 +3,23 @@ namespace Lutra;
 /// <summary>How the configuration provider reads a prefix.</summary>
 public sealed class LutraConfigurationOptions
 {
-    /// <summary>Start without these keys if no server answers. A secret that cannot be decrypted is still an error.</summary>
+    /// <summary>
+    /// Start without these settings if there are none, no server answers, or the options refuse them. A secret that cannot be decrypted
+    /// is still an error.
+    /// </summary>
     public bool Optional { get; init; }
 
     /// <summary>Follow changes, for <c>IOptionsMonitor</c> and other readers of the configuration.</summary>
     public bool ReloadOnChange { get; init; }
+
+    /// <summary>
+    /// A prefix apart from the settings, under which the host's replicas report to <c>lutra rollout status</c> and find the last good
+    /// settings. Implies <see cref="ReloadOnChange"/>.
+    /// </summary>
+    public string? Rollout { get; init; }
+
+    /// <summary>A file in which to keep the last good settings, to start from when the store is down. Secrets stay encrypted.</summary>
+    public string? FallbackFile { get; init; }
 
     /// <summary>
     /// Files with the private keys of <c>lutra secret keygen</c>. They are read again when a secret was encrypted for an unknown key.
@@ -15,9 +27,8 @@ public sealed class LutraConfigurationOptions
     public IReadOnlyList<string> SecretKeyFiles { get; init; } = [];
 
     /// <summary>
-    /// Called when the settings cannot be kept current: the store refuses them, it has been unavailable for 30 seconds, or a change has a
-    /// secret that cannot be decrypted. The configuration keeps all its previous values meanwhile. By default, the message is written to
-    /// standard error.
+    /// Called when the settings cannot be kept current: the store denies them or has been unavailable for 30 seconds, or a change is
+    /// refused. The configuration keeps all its previous values meanwhile. By default, the message is written to standard error.
     /// </summary>
     public Action<LutraException>? OnReloadError { get; init; }
 

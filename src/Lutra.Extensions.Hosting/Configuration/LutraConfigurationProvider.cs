@@ -1,183 +1,294 @@
-using System.Runtime.CompilerServices;
-using System.Text;
 using Lutra.Abstractions.Coordination;
 using Lutra.Abstractions.Documents;
 using Lutra.Abstractions.Failures;
 using Lutra.Abstractions.Threading;
-using Lutra.Abstractions.Watches;
+using Lutra.Client.Rollouts;
 using Lutra.Extensions.Hosting.Secrets;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Hosting;
 
 namespace Lutra.Extensions.Hosting.Configuration;
 
-/// <summary>The keys of a range as configuration. Applies each change of the store as a whole.</summary>
+/// <summary>
+/// The keys of a prefix as configuration. Each change of the store is published as a whole or not at all. The host's options are known
+/// only from <see cref="Guard"/> on, so the settings that were published until then are tried afterwards. Thread-safe.
+/// </summary>
 internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDisposable
 {
-    private static readonly TimeSpan StartTimeout = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan LeavingTimeout = TimeSpan.FromSeconds(3);
 
     private readonly LutraConfigurationSource source;
-    private readonly ILutraClient store;
-    private readonly KeyRange range;
-    private readonly int prefixSizeBytes;
-    private readonly CancellationTokenSource ending = new();
-    private readonly Lock gate = new();
+    private readonly LutraConfigurationOptions options;
+    private readonly string prefix;
+    private readonly bool mayBeginEmpty;
+    private readonly SettingsReader reader;
+    private readonly RolloutStore? rolloutKeys;
+    private readonly SettingsRollout? rollout;
+    private readonly SettingsFile? file;
     private readonly SecretKeyRing secrets;
-
-    // Decrypting takes milliseconds, so a change of one key does not repeat it for the others.
-    private readonly ConditionalWeakTable<KeyValue, string> texts = [];
     private readonly FailureReporter reporter;
     private readonly Attempts loads;
-    private Revision readAt;
-    private Task? following;
+    private readonly CancellationTokenSource ending = new();
+    private readonly Lock gate = new();
 
-    public LutraConfigurationProvider(LutraConfigurationSource source)
+    // What the host can start with if its options refuse the newest settings, the best first.
+    private readonly List<SettingsVersion> spares = [];
+
+    // Decrypting takes milliseconds, so a change of one key does not repeat it for the others.
+    private Dictionary<string, string> decrypted = [];
+    private SettingsVersion? newest;
+    private SettingsVersion? refusedElsewhere;
+    private OptionsTrial? trial;
+    private bool hasBegun;
+    private Task reporting = Task.CompletedTask;
+
+    public LutraConfigurationProvider(LutraConfigurationSource source, bool isDevelopment)
     {
-        this.source = source;
-        secrets = new SecretKeyRing(
-            source.Options.SecretKeyFiles, $"{nameof(LutraConfigurationOptions)}.{nameof(LutraConfigurationOptions.SecretKeyFiles)}");
-        store = source.Open();
-        var prefix = Encoding.UTF8.GetBytes(source.Prefix);
-        (range, prefixSizeBytes) = (KeyRange.Prefix(prefix), prefix.Length);
+        (this.source, options, prefix) = (source, source.Options, source.Folder);
+        secrets = new SecretKeyRing(options.SecretKeyFiles, $"{nameof(LutraConfigurationOptions)}.{nameof(options.SecretKeyFiles)}");
+        Store = source.Open();
+        mayBeginEmpty = isDevelopment || Store is IEmbeddedStore;
+        reader = new SettingsReader(Store, prefix);
+        rolloutKeys = options.Rollout is null ? null : new RolloutStore(Store, options.Rollout);
+        rollout = rolloutKeys is null ? null : new SettingsRollout(rolloutKeys, reader.History(), this);
+        if (options.FallbackFile is { } path)
+            file = new(path, [prefix], reason => Tell($"The settings cannot be saved in {path}.", new(LutraError.InvalidArgument, reason)));
         reporter = new FailureReporter(
-            ClientFailures.Of(store), $"The settings of '{source.Prefix}' are not current, and keep their previous values.",
-            $"The settings of '{source.Prefix}' are current again.", Report);
+            ClientFailures.Of(Store), $"The settings of '{prefix}' are not current, and keep their previous values.",
+            $"The settings of '{prefix}' are current again.", Report);
         loads = reporter.Track();
     }
 
+    public ILutraClient Store { get; }
+
+    /// <summary>The settings that the application sees; null if it has none yet.</summary>
+    public SettingsVersion? Published { get; private set; }
+
+    private bool Follows => options.ReloadOnChange || rollout is not null;
+
+    public override bool TryGet(string key, out string? value) =>
+        OptionsTrial.CandidateOf(this) is { } candidate ? candidate.TryGet(key, out value) : base.TryGet(key, out value);
+
+    public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath) =>
+        OptionsTrial.CandidateOf(this)?.GetChildKeys(earlierKeys, parentPath) ?? base.GetChildKeys(earlierKeys, parentPath);
+
     public override void Load()
     {
-        var previous = readAt;
-        if (TryRead() is { } found)
-            Publish(found.KeyValues.Where(StoredSettings.IsSetting), found.Revision, previous);
-        if (source.Options.ReloadOnChange)
-            following ??= Task.Run(() => Task.WhenAll(FollowAsync(), FreezeProbe.RunAsync(store, reporter, ending.Token)));
+        var previous = newest?.Revision ?? 0;
+        if (hasBegun)
+        {
+            if (TryRead() is { } again)
+                Offer(again.Current, previous);
+            return;
+        }
+
+        try
+        {
+            Begin();
+        }
+        catch
+        {
+            Dispose();
+            throw;
+        }
+
+        hasBegun = true;
+        if (!Follows)
+            return;
+        _ = Task.Run(() => reader.FollowAsync(Changed, () => newest?.Revision ?? 0, reporter, ending.Token));
+        _ = Task.Run(() => FreezeProbe.RunAsync(Store, reporter, ending.Token));
     }
 
-    // Does not wait for the end of the loop: a reader of the configuration may call this when the loop tells it of a change.
+    /// <summary>Tries the settings on the host's options, now and at each change. Further calls do nothing.</summary>
+    /// <exception cref="LutraException">The options refuse required settings, and there are no earlier ones to start with.</exception>
+    public void Guard(OptionsTrial given, IHostApplicationLifetime? lifetime)
+    {
+        if (Interlocked.CompareExchange(ref trial, given, null) is not null)
+            return;
+        Change(() =>
+        {
+            var refusal = newest is null ? null : Adopt(newest, isFirst: true);
+            if (refusal is not null && !spares.Exists(spare => TryPublish(spare, isFirst: true) is null))
+            {
+                if (!options.Optional && newest!.Variables.Count > 0)
+                    throw CannotStart(refusal, "Correct it, or take the change back with \"lutra undo\".");
+                (Data, Published) = (new Dictionary<string, string?>(), null);
+            }
+
+            spares.Clear();
+            return refusal;
+        });
+        if (rollout is null || lifetime is null)
+            return;
+
+        // The report is withdrawn while an embedded node still runs.
+        lifetime.ApplicationStarted.Register(() => reporting = Task.Run(() => rollout.RunAsync(ending.Token)));
+        lifetime.ApplicationStopping.Register(Stop);
+    }
+
+    /// <summary>Publishes the store's settings unless they are refused.</summary>
+    /// <param name="previous">A revision that was seen before these were read.</param>
+    /// <returns>Why they are refused, or null.</returns>
+    public LutraException? Offer(SettingsVersion settings, long previous) => Change(() =>
+    {
+        // Reads and the watch can overtake each other. A revision below one that was seen before the read means a replaced store.
+        if (settings.Revision < newest?.Revision && settings.Revision >= previous)
+            return Judge(settings, isFirst: false, out _);
+        newest = settings;
+        return trial is null && refusedElsewhere?.IsSameAs(settings) == true ? null : Adopt(settings, isFirst: Published is null);
+    });
+
+    /// <summary>Gives earlier settings to an application that has none.</summary>
+    public void BeginWith(SettingsVersion good) => Change(() => Published is null ? TryPublish(good, isFirst: true) : null);
+
+    // Does not wait for the end of the watch: a reader of the configuration may call this when the watch tells it of a change.
     public void Dispose()
     {
-        ending.Cancel();
+        Stop();
         loads.Dispose();
         if (source.OwnsStore)
-            Blocking.Run(store.DisposeAsync);
+            Blocking.Run(Store.DisposeAsync);
     }
 
-    private RangeResult? TryRead()
+    private void Stop()
+    {
+        ending.Cancel();
+        Task.WaitAny([reporting], LeavingTimeout);
+    }
+
+    private void Begin()
+    {
+        var saved = file?.TryRead(out _)?.Layers[0].Keys is { } keys ? new SettingsVersion(0, new(keys, StringComparer.Ordinal)) : null;
+        var first = TryRead(hasSaved: saved is not null);
+        (newest, refusedElsewhere) = (first?.Current, first is { HasFailed: true } ? first.Current : null);
+        var chosen = first is null ? saved : first.HasFailed ? first.Good : first.Current;
+        spares.AddRange(new[] { chosen, first?.Good, saved }.OfType<SettingsVersion>().Distinct());
+        if (chosen is null || TryPublish(chosen, isFirst: true) is not { } refusal)
+            return;
+        if (refusal.Error != LutraError.KeyNotFound)
+            throw refusal;
+        if (!mayBeginEmpty)
+            throw CannotStart(refusal, $"Run \"lutra apply FILE --prefix {prefix}\", correct the prefix, or pass optional: true.");
+        spares.Clear();
+        loads.Failed(refusal);
+    }
+
+    private FirstSettings? TryRead(bool hasSaved = false)
     {
         try
         {
             // The host listens only after this. If the keys may come later, it does not wait for its own node to find a majority.
-            var mayComeLater = source.Options is { Optional: true, ReloadOnChange: true } && following is null && store is IEmbeddedStore;
-            return Blocking.Run<RangeResult?>(mayComeLater ? ReadSoonAsync : ReadBestAsync);
+            return Blocking.Run(() => reader.ReadFirstAsync(rolloutKeys, options.Optional && Follows && !hasBegun, ending.Token));
         }
-        catch (LutraException failure) when (source.Options is { Optional: true, ReloadOnChange: true })
+        catch (LutraException outage) when (hasSaved && SettingsFile.IsOutage(outage))
+        {
+            Tell($"Starting with the settings in {options.FallbackFile}.", outage);
+            loads.Failed(outage);
+        }
+        catch (LutraException failure) when (options.Optional && Follows)
         {
             // The keys come as soon as a server answers.
             loads.Failed(failure);
-            return null;
         }
-        catch (LutraException failure) when (source.Options.Optional)
+        catch (LutraException failure) when (options.Optional)
         {
             // Nothing tries again, so this failure has neither a duration nor an end.
-            var report = new LutraFailureReport($"The optional settings of '{source.Prefix}' were not read. {failure.Message}", failure);
-            Boundary.Unowned.Run(() => Report(report));
-            return null;
-        }
-    }
-
-    private async ValueTask<RangeResult?> ReadBestAsync() =>
-        await ReadAsync(await store.BestReadOptionsAsync(range, ending.Token).ConfigureAwait(false), ending.Token).ConfigureAwait(false);
-
-    private async ValueTask<RangeResult?> ReadSoonAsync()
-    {
-        foreach (var consistency in (Consistency[])[Consistency.Linearizable, Consistency.Local])
-        {
-            using var timeout = new CancellationTokenSource(StartTimeout);
-            var reading = ReadAsync(new ReadOptions(consistency), timeout.Token);
-            await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (reading.IsCompletedSuccessfully)
-                return await reading.ConfigureAwait(false);
+            Tell($"The optional settings of '{prefix}' were not read.", failure);
         }
 
         return null;
     }
 
-    private async Task<RangeResult> ReadAsync(ReadOptions options, CancellationToken cancellationToken) =>
-        await store.RangeAsync(new RangeOperation(range), options, cancellationToken).ConfigureAwait(false);
-
-    private Task FollowAsync()
+    private void Changed(SettingsVersion settings, long previous)
     {
-        // By path, because several keys can spell the same setting, and deleting one must uncover the other.
-        var values = new SortedDictionary<string, KeyValue>(StringComparer.Ordinal);
-        var previous = readAt;
-        return new ListAndWatch(store, range) { MayBeginLocally = true, Reporter = reporter }.FollowAsync(
-            batch =>
-            {
-                Apply(batch, values, previous);
-                previous = batch.Revision;
-            },
-            interrupted: _ => previous = readAt, ending.Token);
+        Offer(settings, previous);
+        rollout?.Wake();
     }
 
-    private void Apply(WatchBatch batch, SortedDictionary<string, KeyValue> values, Revision previous)
+    // Listeners are told outside the lock.
+    private LutraException? Change(Func<LutraException?> change)
     {
-        foreach (var change in batch.Events)
+        LutraException? refusal;
+        bool hasChanged;
+        lock (gate)
         {
-            if (change.IsDelete || !StoredSettings.IsSetting(change.Current))
-                values.Remove(PathOf(change.Current));
-            else
-                values[PathOf(change.Current)] = change.Current;
+            var before = Data;
+            refusal = change();
+            hasChanged = before.Count != Data.Count || !Data.All(before.Contains);
         }
 
         try
         {
-            if (Publish(values.Values, batch.Revision, previous))
+            if (hasChanged)
                 OnReload();
-        }
-        catch (LutraException undecryptable)
-        {
-            loads.Failed(undecryptable);
         }
         catch (AggregateException)
         {
-            // A listener failed, usually on a value that cannot be bound. Its readers get that error; the correction must still arrive.
+            // A listener failed. Later changes must still arrive.
         }
+
+        return refusal;
     }
+
+    private LutraException? Adopt(SettingsVersion settings, bool isFirst)
+    {
+        var refusal = TryPublish(settings, isFirst);
+        if (refusal is null)
+            loads.Succeeded();
+        else
+            loads.Failed(new LutraException(refusal.Error, $"{refusal.Message} Later changes wait until that is corrected.", refusal));
+        return refusal;
+    }
+
+    private LutraException? TryPublish(SettingsVersion settings, bool isFirst)
+    {
+        if (Judge(settings, isFirst, out var data) is { } refusal)
+            return refusal;
+        if (Published?.IsSameAs(settings) != true && (hasBegun || !settings.IsFromFile))
+            file?.TryWrite(DateTimeOffset.UtcNow, [new(prefix, new(settings.Variables))]);
+        (Data, Published) = (data, settings);
+        return null;
+    }
+
+    /// <param name="isFirst">Whether all settings are on trial, and not only those that differ from the published ones.</param>
+    private LutraException? Judge(SettingsVersion settings, bool isFirst, out Dictionary<string, string?> data)
+    {
+        data = new(StringComparer.OrdinalIgnoreCase);
+        if (settings.Variables.Count == 0 && !options.Optional)
+            return new(LutraError.KeyNotFound, $"The prefix '{prefix}' has no settings.");
+        try
+        {
+            Dictionary<string, string> texts = [];
+            foreach (var (path, value) in settings.Variables)
+            {
+                texts[value] = decrypted.GetValueOrDefault(value) ?? secrets.Decrypt(prefix + path, value);
+                data[SettingNames.Configuration(path)] = texts[value];
+            }
+
+            decrypted = texts;
+        }
+        catch (LutraException undecryptable)
+        {
+            return undecryptable;
+        }
+
+        var removed = Data.Keys.Except(data.Keys, StringComparer.OrdinalIgnoreCase);
+        string[] changed = [.. data.Where(each => isFirst || !Data.Contains(each)).Select(each => each.Key), .. removed];
+        return changed.Length > 0 && trial?.FaultOf(this, data, changed) is { } fault ? new(LutraError.InvalidArgument, fault) : null;
+    }
+
+    private LutraException CannotStart(LutraException refusal, string remedy) =>
+        new(refusal.Error, $"The application cannot start with the settings of '{prefix}'. {refusal.Message} {remedy}");
+
+    private void Tell(string what, LutraException cause) => Boundary.Unowned.Run(() => Report(new($"{what} {cause.Message}", cause)));
 
     private void Report(LutraFailureReport report)
     {
-        if (report.Cause is LutraException cause && source.Options.OnReloadError is { } onError)
+        if (report.Cause is LutraException cause && options.OnReloadError is { } onError)
             onError(new LutraException(cause.Error, report.Message, cause));
-        else if (report.Cause is null && source.Options.OnReloadResumed is { } onResumed)
+        else if (report.Cause is null && options.OnReloadResumed is { } onResumed)
             onResumed();
         else
             ClientFailures.WriteToStandardError(report);
     }
-
-    // Returns whether a setting has changed. Changes nothing if a secret cannot be decrypted.
-    private bool Publish(IEnumerable<KeyValue> settings, Revision revision, Revision previous)
-    {
-        var data = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
-        foreach (var setting in settings)
-            data[SettingOf(PathOf(setting))] = texts.GetValue(setting, each => secrets.Decrypt(each.KeyText(), each.Text()));
-        loads.Succeeded();
-        lock (gate)
-        {
-            // A reload and the watch can overtake each other. A revision below one that was seen before the read means a replaced store.
-            if (revision < readAt && revision >= previous)
-                return false;
-            var hasChanged = data.Count != Data.Count || !data.All(Data.Contains);
-            (Data, readAt) = (data, revision);
-            return hasChanged;
-        }
-    }
-
-    // After the prefix "shop", the first separator of "shop/Mail/Port" is not part of the name.
-    private string SettingOf(string path)
-    {
-        var name = SettingNames.Configuration(path);
-        return source.Prefix is [.., not ('/' or ':')] && name is [':', .. var rest] ? rest : name;
-    }
-
-    private string PathOf(KeyValue entry) => Encoding.UTF8.GetString(entry.Key.Span[prefixSizeBytes..]);
 }

@@ -17,7 +17,7 @@ public static class LutraDataProtectionBuilderExtensions
     /// one of the <c>ProtectKeysWith…</c> methods is called, too.
     /// </summary>
     /// <param name="store">The service key of the <see cref="ILutraClient"/>; null: the one without a key.</param>
-    /// <param name="prefix">Precedes each key. Programs that share keys use the same. The default is below the application's prefix.</param>
+    /// <param name="prefix">Programs that share keys use the same. The default is below the application's prefix.</param>
     public static IDataProtectionBuilder PersistKeysToLutra(
         this IDataProtectionBuilder builder, string? store = null, string prefix = PrefixDefault)
     {

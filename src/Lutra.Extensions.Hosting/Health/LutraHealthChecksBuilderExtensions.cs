@@ -1,8 +1,11 @@
 using Lutra;
+using Lutra.Abstractions.Failures;
 using Lutra.Extensions.Hosting;
+using Lutra.Extensions.Hosting.Configuration;
 using Lutra.Extensions.Hosting.Health;
 using Lutra.Extensions.Hosting.Leaders;
 using Lutra.Extensions.Hosting.StateMachines;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -15,24 +18,31 @@ public static class LutraHealthChecksBuilderExtensions
     /// <summary>
     /// Checks that the store answers a linearizable read. It fails while the cluster has no majority, so use it for readiness, not for
     /// liveness: a restart of this program would not help. It is degraded by <see cref="NodeStatus.Warnings"/>, such as an unreachable
-    /// voter, by the lasting faults that this program's own node finds in itself, by settings, views, watches and leader services that keep
-    /// failing, and by a scheduled job that has given up a run.
+    /// voter, by the lasting faults that this program's own node finds in itself, by settings that are refused, by views, watches and
+    /// leader services that keep failing, and by a scheduled job that has given up a run.
     /// </summary>
     /// <param name="store">The service key of the <see cref="ILutraClient"/>; null: the one without a key.</param>
     /// <param name="name">The name of the check. Default: "lutra", or <paramref name="store"/>.</param>
     /// <param name="timeout">Default: 3 seconds.</param>
     public static IHealthChecksBuilder AddLutra(
-        this IHealthChecksBuilder builder, string? store = null, string? name = null, IEnumerable<string>? tags = null, TimeSpan? timeout = null) =>
-        builder.Add(new HealthCheckRegistration(
-            name ?? store ?? "lutra",
-            services => new LutraHealthCheck(
-                services.GetStore(store), OwnWarnings(services, store),
-                services.GetServices<HostedStateMachine>().Where(machine => machine.Store == store)),
-            failureStatus: null, tags, timeout ?? TimeoutDefault));
-
-    private static IEnumerable<string> OwnWarnings(IServiceProvider services, string? store)
+        this IHealthChecksBuilder builder, string? store = null, string? name = null, IEnumerable<string>? tags = null,
+        TimeSpan? timeout = null)
     {
-        var ofNode = services.GetService<NodeWarnings>()?.Of(services.GetStore(store)) ?? [];
-        return ofNode.Concat(services.GetService<LeaderServiceFailures>()?.Warnings(store) ?? []);
+        SettingsGuard.AddTo(builder.Services);
+        return builder.Add(new HealthCheckRegistration(
+            name ?? store ?? "lutra", services => CheckOf(services, store), failureStatus: null, tags, timeout ?? TimeoutDefault));
+    }
+
+    // Settings may have a client of their own, which may be the only one.
+    private static LutraHealthCheck CheckOf(IServiceProvider services, string? store)
+    {
+        var ofSettings = SettingsGuard.ProvidersOf(services.GetService<IConfiguration>()).Select(each => each.Store).Distinct().ToArray();
+        var client = store is null && ofSettings is [var first, ..]
+            ? services.GetService<ILutraClient>() ?? first
+            : services.GetStore(store);
+        var warnings = (services.GetService<NodeWarnings>()?.Of(client) ?? [])
+            .Concat(services.GetService<LeaderServiceFailures>()?.Warnings(store) ?? [])
+            .Concat(ofSettings.Where(other => other != client).SelectMany(other => ClientFailures.Of(other).Current));
+        return new(client, warnings, services.GetServices<HostedStateMachine>().Where(machine => machine.Store == store));
     }
 }

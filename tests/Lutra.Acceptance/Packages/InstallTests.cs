@@ -69,7 +69,8 @@ public sealed class InstallTests
         {
             var output = await user.RunAsync(
                 "dotnet", $"{folder}/NodeAndServer.dll", $"--urls=http://127.0.0.1:{LoopbackPorts.Next()}",
-                $"--Lutra:ClientAddress=127.0.0.1:{LoopbackPorts.Next()}", $"--Lutra:Directory={folder}/data");
+                $"--Lutra:ClientAddress=127.0.0.1:{LoopbackPorts.Next()}", $"--Lutra:Directory={user.PathOf(folder)}/data",
+                "--Lutra:Alone=true");
             Assert.Equal(2, output.Split('\n').Count(response => response.Contains("otter", StringComparison.Ordinal)));
         }
     }
@@ -80,7 +81,8 @@ public sealed class InstallTests
         using var user = new UserFolder();
         using var minio = await Minio.StartAsync();
         await user.BuildAsync("Backup");
-        await user.RunAsync([.. minio.With(), "dotnet", "Backup/bin/Debug/net10.0/Backup.dll", "--Lutra:Backup:Destination=s3://bucket/prefix"]);
+        string[] settings = ["--environment=Development", "--Lutra:Backup:Destination=s3://bucket/prefix"];
+        await user.RunAsync([.. minio.With(), "dotnet", "Backup/bin/Debug/net10.0/Backup.dll", .. settings]);
         Assert.Contains("otter", await user.RunAsync([.. minio.With(), .. LutraProcess.Program, "backup", "export", "s3://bucket/prefix"]), StringComparison.Ordinal);
     }
 }

@@ -4,7 +4,7 @@ namespace Lutra.Acceptance.Packages;
 public sealed class NativeStateTests
 {
     [Fact]
-    public async Task A_native_program_is_warned_of_the_private_fields_and_comparers_of_its_state_and_runs()
+    public async Task A_native_program_refuses_a_state_with_a_private_field_and_runs_a_sound_one()
     {
         Tools.Require("gcc");
         using var user = new UserFolder();
@@ -13,7 +13,7 @@ public sealed class NativeStateTests
         await using var cluster = await RealCluster.StartAsync(1);
         var output = await user.RunAsync(user.PathOf("published/NativeState"), cluster.Address(0));
 
-        string[] expected = ["Lossy.count would be lost", "Lossy.Seats would lose its comparer", "Lossy.Rows loses its", "Results: 1 1"];
+        string[] expected = ["Refused: Lossy.count would be lost", "Result: 1"];
         Assert.All(expected, text => Assert.Contains(text, output, StringComparison.Ordinal));
         Assert.DoesNotContain("'sound/'", output, StringComparison.Ordinal);
     }

@@ -1,5 +1,6 @@
 using Lutra.Cli.Commands.Programs.Rollouts;
 using Lutra.Cli.Output;
+using Lutra.Client.Rollouts;
 
 namespace Lutra.Cli.Tests.Rollouts;
 

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using Lutra.Cli.Commands.Programs.Rollouts;
+using Lutra.Client.Rollouts;
 
 namespace Lutra.Cli.Tests.Rollouts;
 

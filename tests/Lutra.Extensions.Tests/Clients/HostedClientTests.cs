@@ -1,3 +1,6 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Lutra.Client;
 using Lutra.Extensions.Tests.Support;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -45,6 +48,7 @@ public sealed class HostedClientTests(RunningStore store)
     [Theory]
     [InlineData("lutra:Timeout", "00:00:05", "Endpoints is empty")]
     [InlineData("lutra:Endpoints", "no port:", "is not a valid endpoint")]
+    [InlineData("lutra:Timeout", "10", "reads as 10 days")]
     [InlineData("lutra:Endpoint", "localhost:1", "'Endpoint'")]
     public async Task Invalid_settings_stop_the_host_at_its_start(string setting, string value, string told)
     {
@@ -84,18 +88,23 @@ public sealed class HostedClientTests(RunningStore store)
         await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
     }
 
-    [Theory]
-    [InlineData("10", true)]
-    [InlineData("10s", false)]
-    [InlineData("10d", false)]
-    public async Task A_timeout_without_a_unit_is_logged(string timeout, bool isLogged)
+    [Fact]
+    public void TLS_settings_mean_TLS()
     {
-        using var log = new ListLoggerProvider();
-        var builder = Hosts.Create(("lutra:Endpoints", store.Address), ("lutra:Timeout", timeout));
-        builder.AddLutraClient("lutra").Logging.AddProvider(log);
-        using var host = builder.Build();
-        await host.StartAsync();
-        Assert.Equal(isLogged, log.Lines.Any(line => line.Contains("reads as 10 days", StringComparison.Ordinal)));
+        var folder = Directory.CreateTempSubdirectory("lutra-ca-");
+        var file = Path.Combine(folder.FullName, "ca.crt");
+        using var key = ECDsa.Create();
+        using var ca = new CertificateRequest("CN=ca", key, HashAlgorithmName.SHA256)
+            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        File.WriteAllText(file, ca.ExportCertificatePem());
+
+        var options = new LutraClientSettings { Endpoints = ["db1:2379"], CaFile = file }.ToOptions();
+        Assert.Equal(new Uri("https://db1:2379"), Assert.Single(options.Endpoints));
+        var plain = new LutraClientSettings { Endpoints = ["db1:2379", "http://db2:2379"], CaFile = file };
+        Assert.Contains("Write https://db2:2379, or remove CaFile", Assert.Throws<LutraException>(plain.ToOptions).Message);
+        var inCode = new LutraClientOptions { Endpoints = Endpoints.ParseList("db1:2379"), Tls = options.Tls };
+        Assert.Contains("Write https://db1:2379, or remove Tls", Assert.Throws<LutraException>(inCode.Validate).Message);
+        folder.Delete(recursive: true);
     }
 
     [Fact]

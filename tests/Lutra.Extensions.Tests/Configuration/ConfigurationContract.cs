@@ -57,6 +57,7 @@ public abstract class ConfigurationContract
     public async Task Removing_a_setting_uncovers_an_earlier_provider()
     {
         await SetAsync("Port", "26");
+        await SetAsync("Host", "mail1");
         using var manager = new ConfigurationManager();
         Add(manager.AddInMemoryCollection([new("Port", "25")]), reloadOnChange: true);
         Assert.Equal("26", manager["Port"]);

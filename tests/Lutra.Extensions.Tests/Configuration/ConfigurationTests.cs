@@ -8,14 +8,13 @@ public sealed class ConfigurationTests(RunningStore store)
 {
     [Theory]
     [InlineData("mall", "mall/Mail/Port", "Mail:Port")]
-    [InlineData("kiosk", "kiosk:Mail:Port", "Mail:Port")]
-    [InlineData("stall", "stallName", "Name")]
+    [InlineData("kiosk:", "kiosk:Mail:Port", "Mail:Port")]
     [InlineData("stand_", "stand_Mail/Port", "Mail:Port")]
     public async Task The_prefix_is_removed_with_the_separator_after_it(string prefix, string key, string setting)
     {
         await store.Node.PutAsync(key, "1");
         using var manager = new ConfigurationManager();
-        manager.AddLutra(store.Node, prefix, reloadOnChange: true);
+        manager.AddLutra(store.Node, prefix, optional: true, reloadOnChange: true);
         Assert.Equal("1", manager[setting]);
         await store.Node.DeleteAsync(key);
         await Poll.UntilAsync(() => manager[setting] is null);
@@ -28,7 +27,7 @@ public sealed class ConfigurationTests(RunningStore store)
         await store.Node.PutAsync("shopping/list", "no setting");
         using var manager = new ConfigurationManager();
         manager.AddInMemoryCollection([new("Mail:Host", "localhost"), new("Mail:Port", "25")]);
-        manager.AddLutra(store.Address, "shop/");
+        manager.AddLutra(store.Address, "shop");
         Assert.Equal("mail.example", manager["mail:host"]);
         Assert.Equal("25", manager["Mail:Port"]);
         Assert.Equal(["Mail"], manager.GetChildren().Select(section => section.Key));
@@ -39,7 +38,7 @@ public sealed class ConfigurationTests(RunningStore store)
     {
         await store.Node.PutAsync("team/Db/", "");
         using var manager = new ConfigurationManager();
-        manager.AddLutra(store.Node, "team/", reloadOnChange: true);
+        manager.AddLutra(store.Node, "team/", optional: true, reloadOnChange: true);
         Assert.Empty(manager.AsEnumerable());
         await store.Node.PutExpiringAsync("team/job.cooldown", "web1", TimeSpan.FromHours(1));
         await store.Node.PutExpiringAsync("team/Leased", "1", TimeSpan.FromHours(1));

@@ -232,6 +232,7 @@ public sealed class ApplicationReportTests : IAsyncLifetime
         Endpoints = [Endpoints.Parse(address)],
         Credentials = new ClientCredentials("shop", password),
         Transport = transport,
+        Prefix = "",
     });
 
     private async Task StartServerAsync() => server ??= await LutraServer.StartAsync(node, new LutraServerOptions { Address = address });
@@ -254,6 +255,7 @@ public sealed class ApplicationReportTests : IAsyncLifetime
 
     private async Task StartApplicationAsync()
     {
+        await node.PutAsync("shop/app/Name", "otter");
         await node.Elections.CampaignAsync("shop/leader", "another replica");
         await StartHostAsync(builder =>
         {

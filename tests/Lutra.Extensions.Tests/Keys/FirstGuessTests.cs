@@ -149,6 +149,24 @@ public sealed partial class FirstGuessTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_transaction_that_lacks_a_discarded_condition_is_refused()
+    {
+        Func<Transaction, Transaction>[] continuations = [t => t, t => t.Then(Do.Put("b", "1")), t => t.If(When.Missing("b"))];
+        foreach (var continuation in continuations)
+        {
+            var transaction = store.Transaction().Then(Do.Put("a", "1"));
+            _ = transaction.If(When.Exists("a"));
+            var refused = await Assert.ThrowsAsync<InvalidOperationException>(() => continuation(transaction).RunAsync().AsTask());
+            Assert.Contains("t = t.If(", refused.Message);
+        }
+
+        Assert.False(await store.ExistsAsync("a"));
+        var shared = store.Transaction().Then(Do.Put("a", "1"));
+        var (first, second) = (shared.If(When.Missing("a")), shared.If(When.Missing("a")));
+        Assert.Equal((true, false), ((await first.RunAsync()).Succeeded, (await second.RunAsync()).Succeeded));
+    }
+
+    [Fact]
     public void The_compiled_steps_of_a_transaction_have_the_attribute_that_CA1806_looks_for()
     {
         var steps = typeof(Transaction).GetMethods().Where(method => method.ReturnType == typeof(Transaction)).ToArray();

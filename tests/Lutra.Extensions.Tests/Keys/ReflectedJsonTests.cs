@@ -47,9 +47,9 @@ public sealed class ReflectedJsonTests(RunningStore store)
     }
 
     [Fact]
-    public async Task Types_with_properties_are_written_as_by_default_even_if_names_differ_only_in_case()
+    public async Task Properties_and_fields_are_written_even_if_names_differ_only_in_case()
     {
-        Assert.Equal("""{"Price":5}""", await RoundTripAsync(new Item(5)));
+        Assert.Equal("""{"Price":5,"Scratch":1}""", await RoundTripAsync(new Item(5)));
         Assert.Equal("""[{"Id":1,"ID":2}]""", await RoundTripAsync<Twins[]>([new() { Id = 1, ID = 2 }]));
     }
 
@@ -64,11 +64,12 @@ public sealed class ReflectedJsonTests(RunningStore store)
     }
 
     [Fact]
-    public async Task A_collection_without_a_setter_stays_as_it_is_if_it_is_missing_null_or_of_an_unreadable_type()
+    public async Task A_collection_without_a_setter_stays_as_it_is_if_it_is_null_and_throws_if_its_elements_are_unreadable()
     {
         await store.Node.PutAsync(key, """{"title":"Otters","guests":null,"parts":[{}]}""");
         Assert.Equal(["host"], (await store.Node.GetJsonAsync<Show>(key))!.Guests);
-        Assert.Equal("Otters", (await store.Node.GetJsonAsync<Unreadable>(key))!.Title);
+        var lost = await Assert.ThrowsAsync<JsonException>(async () => await store.Node.GetJsonAsync<Unreadable>(key));
+        Assert.Contains("$.parts[0]", lost.Message);
     }
 
     private async Task<string> RoundTripAsync<T>(T value)

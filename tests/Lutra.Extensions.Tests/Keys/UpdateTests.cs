@@ -81,13 +81,24 @@ public sealed partial class UpdateTests(RunningStore store)
     public async Task Callers_of_one_process_take_turns_in_order_with_one_commit_each()
     {
         var client = new ScriptedClient(store.Node);
-        var calls = Enumerable.Range(0, 100).Select(_ => client.IncrementAsync("update/turns").AsTask()).ToArray();
+        var calls = Enumerable.Range(0, 100).Select(_ => CountAsync(client, "update/turns")).ToArray();
         var numbers = await Task.WhenAll(calls);
         Assert.Equal(100, (await store.Node.GetAsync("update/turns"))!.Version);
 
         // A caller loses its turn if its thread is paused for long, as on a busy machine.
         Assert.InRange(client.Writes, 100, 150);
         Assert.InRange(numbers.Zip(numbers.Skip(1)).Count(pair => pair.Second != pair.First + 1), 0, 25);
+    }
+
+    [Fact]
+    public async Task Increments_of_one_process_share_commits_and_each_gets_its_own_sum()
+    {
+        var released = new TaskCompletionSource();
+        var client = new ScriptedClient(store.Node) { Write = async (_, send) => await released.Task.ContinueWith(_ => send()).Unwrap() };
+        var calls = Enumerable.Range(0, 100).Select(_ => client.IncrementAsync("update/shared").AsTask()).ToArray();
+        released.SetResult();
+        Assert.Equal(Enumerable.Range(1, 100).Select(sum => (long)sum), await Task.WhenAll(calls));
+        Assert.InRange((await store.Node.GetAsync("update/shared"))!.Version, 1, 2);
     }
 
     [Fact]
@@ -137,7 +148,7 @@ public sealed partial class UpdateTests(RunningStore store)
 
         Task AddAsync(ILutraClient client) => isShared
             ? client.UpdateAsync([key], keys => keys.PutJson(key, keys.GetJson<long>(key) + 1)).AsTask()
-            : client.IncrementAsync(key).AsTask();
+            : CountAsync(client, key);
     }
 
     [Fact]
@@ -154,7 +165,7 @@ public sealed partial class UpdateTests(RunningStore store)
             await (number == 1 ? queued.Task : allSent.Task).WaitAsync(TimeSpan.FromMinutes(1));
             throw ScriptedClient.Failure(LutraError.Unavailable);
         };
-        var calls = Enumerable.Range(0, 5).Select(_ => client.IncrementAsync("update/outage").AsTask()).ToArray();
+        var calls = Enumerable.Range(0, 5).Select(_ => CountAsync(client, "update/outage")).ToArray();
         queued.SetResult();
         foreach (var call in calls)
             await Assert.ThrowsAsync<LutraException>(() => call);
@@ -166,14 +177,17 @@ public sealed partial class UpdateTests(RunningStore store)
         var released = new TaskCompletionSource();
         var client = new ScriptedClient(store.Node) { Write = async (_, send) => await released.Task.ContinueWith(_ => send()).Unwrap() };
         using var stop = new CancellationTokenSource();
-        var first = client.IncrementAsync("update/cancel").AsTask();
-        var cancelled = client.IncrementAsync("update/cancel", stop.Token).AsTask();
-        var last = client.IncrementAsync("update/cancel").AsTask();
+        var first = CountAsync(client, "update/cancel");
+        var cancelled = CountAsync(client, "update/cancel", stop.Token);
+        var last = CountAsync(client, "update/cancel");
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
         released.SetResult();
         Assert.Equal(3, await first + await last.WaitAsync(TimeSpan.FromMinutes(1)));
     }
+
+    private static Task<long> CountAsync(ILutraClient client, string key, CancellationToken cancellationToken = default) =>
+        client.UpdateJsonAsync<long>(key, old => old + 1, cancellationToken).AsTask();
 
     private sealed record Counter(int Count);
 

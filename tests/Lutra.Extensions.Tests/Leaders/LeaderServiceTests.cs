@@ -73,7 +73,7 @@ public sealed class LeaderServiceTests(RunningStore store)
 
     private IHost Start(string name, Channel<Turn> turns, bool fails = false)
     {
-        var builder = Hosts.Create(("lutra:Endpoints", store.Address));
+        var builder = Hosts.Create(("lutra:Endpoints", store.Address), ("lutra:Prefix", ""));
         builder.AddLutraClient("lutra");
         builder.Services.AddSingleton(turns);
         if (fails)

@@ -12,7 +12,7 @@ public sealed class StarvedPoolTests(RunningStore store)
     public async Task A_leader_service_is_cancelled_while_no_pool_thread_is_free()
     {
         var started = new TaskCompletionSource<CancellationToken>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var builder = Hosts.Create(("lutra:Endpoints", store.Address));
+        var builder = Hosts.Create(("lutra:Endpoints", store.Address), ("lutra:Prefix", ""));
         builder.AddLutraClient("lutra");
         builder.Services.AddSingleton(started).AddLeaderService<Working>("leaders/starved", options => options.TimeToLive = TimeSpan.FromSeconds(3));
         using var host = builder.Build();

@@ -30,7 +30,9 @@ internal static class ClientPage
         var isFirst = await client.TryAddAsync("offers/7", "ann", TimeSpan.FromMinutes(5));
         await client.ExpireAsync("offers/7", TimeSpan.FromHours(1));
         var visits = await client.IncrementAsync("visits");
-        Assert.Equal((true, 1), (isFirst, visits));
+        var second = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
+        var isAdmitted = await client.IncrementAsync($"calls/ann/{second}", TimeSpan.FromSeconds(10)) <= 5;
+        Assert.Equal((true, 1, true), (isFirst, visits, isAdmitted));
 
         var guests = await client.UpdateAsync("guests", old => old is null ? "ann" : $"{old},ann");
 

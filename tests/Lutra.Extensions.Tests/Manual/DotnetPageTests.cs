@@ -90,6 +90,7 @@ public sealed partial class DotnetPageTests(RunningStore empty) : IClassFixture<
     {
         await ClientPage.RunAsync(empty.Address);
         await HistoryPage.RunAsync(empty.Node);
+        await empty.Node.PutAsync("shop/Mail/Host", "mail0");
         await ServicesPage.RunAsync(WebApplication.CreateBuilder(Arguments), empty.Address, url);
     }
 

@@ -17,6 +17,13 @@ internal static class ServicesPage
         builder.Configuration.AddLutra(endpoints, "shop/", options);
     }
 
+    public static void AddRollout(WebApplicationBuilder builder, string endpoints, string file)
+    {
+        builder.Services.AddOptions<MailOptions>().BindConfiguration("Mail").Validate(mail => mail.Port > 0);
+        var options = new LutraConfigurationOptions { Rollout = "rollouts/shop/", FallbackFile = file };
+        builder.Configuration.AddLutra(endpoints, "shop/", options);
+    }
+
     public static async Task RunAsync(WebApplicationBuilder builder, string endpoints, string url)
     {
         builder.AddLutraNode();
@@ -68,4 +75,9 @@ internal static class ServicesPage
         cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<string>(cancellationToken) : new($"Hello, {name}.");
 
     private static Task WriteInvoicesAsync(CancellationToken cancellationToken) => Task.Delay(1, cancellationToken);
+
+    private sealed class MailOptions
+    {
+        public int Port { get; set; } = 25;
+    }
 }

@@ -40,7 +40,8 @@ public sealed class SeatsTests : IDisposable
 
     private async Task RunAsync(string[] command, Func<Task> use)
     {
-        string[] arguments = [.. command[1..], $"--urls={http.BaseAddress}", "--Lutra:Directory=data", "--Lutra:HistoryRetention=1h"];
+        string[] arguments =
+            [.. command[1..], $"--urls={http.BaseAddress}", $"--Lutra:Directory={folder}", "--Lutra:Alone=true", "--Lutra:HistoryRetention=1h"];
         var start = new ProcessStartInfo(command[0], arguments) { WorkingDirectory = folder, RedirectStandardOutput = true };
         using var app = Process.Start(start)!;
         try

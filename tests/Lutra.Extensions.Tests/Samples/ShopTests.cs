@@ -37,6 +37,24 @@ public sealed class ShopTests : IDisposable
     }
 
     [Fact]
+    [CheckTier]
+    public async Task A_bad_price_limit_reaches_no_replica_and_a_restart_survives_it()
+    {
+        await StartAsync(size: 3, 0, 1, 2);
+        await using var client = PatientClient.Connect(clients[0]);
+        await client.PutAsync("settings/Shop/MaxPrice", "50");
+        await EventuallyAsync($"{urls[2]}/limit", "50");
+        await client.PutAsync("settings/Shop/MaxPrice", "1,000");
+        var failure = await Poll.ValueAsync(async () => await client.GetAsync("rollouts/shop/failure"), found => found is not null);
+        Assert.Contains("Shop:MaxPrice", failure!.Text());
+
+        Kill(2);
+        replicas[2] = Process.Start(CommandOf(2, size: 3))!;
+        await EventuallyAsync($"{urls[2]}/ready", "Degraded");
+        await EventuallyAsync($"{urls[2]}/limit", "50");
+    }
+
+    [Fact]
     [FullTier]
     public async Task Replicas_go_on_when_one_is_killed()
     {
@@ -134,7 +152,7 @@ public sealed class ShopTests : IDisposable
     {
         await File.WriteAllTextAsync(Path.Combine(folder, "file"), "");
         var command = CommandOf(0, size: 3);
-        command.ArgumentList.Add(setting);
+        command.ArgumentList.Add(setting.Replace("=file", $"={folder}/file", StringComparison.Ordinal));
         command.RedirectStandardError = true;
         var replica = replicas[0] = Process.Start(command)!;
         Assert.Matches($"^The Lutra node failed: .*{told}.*$", await replica.StandardError.ReadToEndAsync().WaitAsync(Patience));

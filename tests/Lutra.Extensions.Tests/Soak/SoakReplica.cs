@@ -44,7 +44,7 @@ internal sealed class SoakReplica : IAsyncDisposable
     {
         await host.StartAsync();
         await Node.WaitUntilReadyAsync();
-        Settings.AddLutra(Node, "settings/", reloadOnChange: true);
+        Settings.AddLutra(Node, "settings/", optional: true, reloadOnChange: true);
     }
 
     public Task RunOneAsync(Random random)

@@ -13,6 +13,8 @@ public abstract class JournalTest(RunningStore running) : IAsyncDisposable
 
     private readonly List<IAsyncDisposable> opened = [];
 
+    private Action? closing;
+
     protected string Prefix { get; } = $"machines/{Guid.NewGuid():N}/";
 
     protected RunningStore Store => running;
@@ -20,6 +22,9 @@ public abstract class JournalTest(RunningStore running) : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);
+
+        // A final snapshot may wait seconds for earlier processes.
+        closing?.Invoke();
         foreach (var each in Enumerable.Reverse(opened))
             await each.DisposeAsync();
     }
@@ -46,7 +51,10 @@ public abstract class JournalTest(RunningStore running) : IAsyncDisposable
         where T : class, IStateMachine<string, int>, new()
     {
         options.SnapshotAfter = Timeout.InfiniteTimeSpan;
-        return Keep(await (client ?? Store.Node).ReplicateAsync<T, string, int>(Prefix, options));
+        var copy = Keep(await (client ?? Store.Node).ReplicateAsync<T, string, int>(Prefix, options));
+        lock (opened)
+            closing += copy.Status.Close;
+        return copy;
     }
 
     /// <summary>Submits dots until a snapshot has all earlier commands.</summary>

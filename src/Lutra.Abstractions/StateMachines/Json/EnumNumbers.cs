@@ -32,8 +32,9 @@ internal sealed class EnumNumbers
             {
                 var name = member[(member.LastIndexOf('.') + 1)..];
                 throw new StateMachineException(
-                    $"The enum member {member} is {number} in this code, but was stored as {known[member]}. Write {name} = {known[member]}, "
-                    + $"and give new members new numbers. If the old number was never used, delete the key '{stored!.KeyText()}'.");
+                    $"The enum member {member} is {number} in this code, but was stored as {known[member]}. "
+                    + $"Write {name} = {known[member]}, and give new members new numbers. "
+                    + $"If the old number was never used, delete the key '{stored!.KeyText()}'.");
             }
         }
 

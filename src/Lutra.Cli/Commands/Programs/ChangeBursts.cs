@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Threading.Channels;
 using Lutra.Abstractions.Failures;
 using Lutra.Abstractions.Watches;
+using Lutra.Client.Rollouts;
 
 namespace Lutra.Cli.Commands.Programs;
 
@@ -36,10 +37,6 @@ internal sealed class ChangeBursts : IDisposable
     /// <summary>Those of <see cref="ReadNextAsync"/>. A read that also waits, as for a lock, must record its success before that.</summary>
     public Attempts Reads { get; }
 
-    /// <summary>Whether the fault lies in the keys that were read, so that reading them again would not help.</summary>
-    public static bool NeedsChange(LutraException failure) =>
-        failure.Error is LutraError.InvalidArgument or LutraError.TooLarge or LutraError.KeyNotFound;
-
     /// <summary>Waits for the end of a burst or for the timeout, and reads. A failure never ends the wait.</summary>
     public async Task<T> ReadNextAsync<T>(Func<CancellationToken, Task<T>> read, TimeSpan timeout, CancellationToken cancellationToken)
     {
@@ -58,7 +55,7 @@ internal sealed class ChangeBursts : IDisposable
             catch (LutraException failure)
             {
                 Reads.Failed(failure);
-                timeout = NeedsChange(failure) ? Timeout.InfiniteTimeSpan : RetryDelay;
+                timeout = SettingsHistory.NeedsChange(failure) ? Timeout.InfiniteTimeSpan : RetryDelay;
             }
         }
     }

@@ -1,6 +1,7 @@
 using System.Text;
 using Lutra.Abstractions.Documents;
 using Lutra.Cli.Output;
+using Lutra.Client.Rollouts;
 using Lutra.Extensions.Hosting.Secrets;
 
 namespace Lutra.Cli.Commands.Programs;
@@ -8,7 +9,10 @@ namespace Lutra.Cli.Commands.Programs;
 /// <param name="Revision">The revision at which all prefixes were read.</param>
 /// <param name="Variables">They include decrypted secrets, so neither they nor a hash of them may be stored or logged.</param>
 /// <param name="Layers">The keys of each prefix, with secrets still encrypted.</param>
-internal sealed record EnvironmentState(Revision Revision, SortedDictionary<string, string> Variables, StoredSettings[] Layers);
+internal sealed record EnvironmentState(Revision Revision, SortedDictionary<string, string> Variables, StoredSettings[] Layers)
+{
+    public SettingsVersion ToVersion() => new(Revision.Value, Variables) { Layers = Layers };
+}
 
 /// <summary>The environment variables that some prefixes give a program. A later prefix overrides an earlier one.</summary>
 /// <param name="overrides">Further prefixes, which come last and may have no keys.</param>

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using Lutra.Cli.Output;
 using Lutra.Cli.Supervision;
+using Lutra.Client.Rollouts;
 
 namespace Lutra.Cli.Commands.Programs.Rollouts;
 

@@ -1,6 +1,7 @@
 using Lutra.Abstractions.Failures;
 using Lutra.Cli.Output;
 using Lutra.Cli.Supervision;
+using Lutra.Client.Rollouts;
 
 namespace Lutra.Cli.Commands.Programs.Rollouts;
 
@@ -28,7 +29,7 @@ internal sealed class Replica : IAsyncDisposable
     private Replica(RolloutStore store, SettingsHistory history, FallbackFile? fallback, RolloutOptions options, ISupervisor supervisor)
     {
         (this.store, this.fallback, this.options, this.supervisor) = (store, fallback, options, supervisor);
-        registration = new Registration(store);
+        registration = new Registration(store) { IsSteady = () => program is { IsSteady: true } };
         finder = new ChangeFinder(store, history, registration);
         review = new ReplicaReview(finder, store, registration, fallback);
         turns = new TurnQueue(store, history, review, registration, options);
@@ -38,7 +39,8 @@ internal sealed class Replica : IAsyncDisposable
         ILutraClient client, StoredEnvironment environment, FallbackFile? fallback, RolloutOptions options, ISupervisor supervisor)
     {
         var store = new RolloutStore(client, options.Prefix);
-        await using var replica = new Replica(store, new SettingsHistory(environment), fallback, options, supervisor);
+        var history = new SettingsHistory(async (revision, stop) => (await environment.ReadAtAsync(revision, stop)).ToVersion());
+        await using var replica = new Replica(store, history, fallback, options, supervisor);
         var (first, turn) = await replica.JoinAsync();
         using var bursts = new ChangeBursts(client, [.. environment.Ranges, .. store.Watched]);
         return await replica.FollowAsync(first, turn, bursts);
@@ -67,9 +69,9 @@ internal sealed class Replica : IAsyncDisposable
             var (settings, change) = await finder.FirstSettingsAsync(supervisor.Stopping);
             return (settings, change is null ? null : await turns.FirstAsync(change, settings, supervisor.Stopping));
         }
-        catch (LutraException failure) when (fallback is not null && FallbackFile.IsOutage(failure))
+        catch (LutraException failure) when (fallback is not null && SettingsFile.IsOutage(failure))
         {
-            return (SettingsVersion.Of(fallback.Load(failure)), null);
+            return (fallback.Load(failure).ToVersion(), null);
         }
     }
 
@@ -245,7 +247,7 @@ internal sealed class Replica : IAsyncDisposable
 
     private async Task<string?> StartAsync(SettingsVersion settings)
     {
-        registration.Program = program = new ProgramRun(supervisor, options, settings);
+        program = new ProgramRun(supervisor, options, settings);
         registration.Report = registration.Report with { Revision = settings.Revision };
         var verdict = await program.Verdict;
 

@@ -1,4 +1,5 @@
 using Lutra.Cli.Output;
+using Lutra.Client.Rollouts;
 
 namespace Lutra.Cli.Commands.Programs.Rollouts;
 

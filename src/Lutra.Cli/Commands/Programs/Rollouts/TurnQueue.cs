@@ -3,6 +3,7 @@ using Lutra.Abstractions.Coordination;
 using Lutra.Abstractions.Failures;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
+using Lutra.Client.Rollouts;
 
 namespace Lutra.Cli.Commands.Programs.Rollouts;
 

@@ -4,19 +4,23 @@ using Lutra.Client;
 
 await using var store = LutraClient.Connect(args[0]);
 var options = new StateMachineOptions { OnWarning = warning => Console.WriteLine(warning.Message) };
-await using var lossy = await store.ReplicateAsync<Lossy, string, int>("lossy/", States.Default, options);
+try
+{
+    await using var lossy = await store.ReplicateAsync<Lossy, string, int>("lossy/", States.Default, options);
+}
+catch (StateMachineException refused)
+{
+    Console.WriteLine($"Refused: {refused.Message}");
+}
+
 await using var sound = await store.ReplicateAsync<Sound, string, int>("sound/", States.Default, options);
-Console.WriteLine($"Results: {await lossy.SubmitAsync("ann")} {await sound.SubmitAsync("ann")}");
+Console.WriteLine($"Result: {await sound.SubmitAsync("ann")}");
 
 internal sealed class Lossy : IStateMachine<string, int>
 {
     private int count;
 
-    public Dictionary<string, int> Seats { get; set; } = new(StringComparer.OrdinalIgnoreCase);
-
-    public List<HashSet<string>> Rows { get; set; } = [new(StringComparer.OrdinalIgnoreCase)];
-
-    public int Apply(string command, CommandContext context) => Seats[command] = ++count;
+    public int Apply(string command, CommandContext context) => ++count;
 }
 
 internal sealed class Sound : IStateMachine<string, int>

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.Caching.Distributed;
 
 var builder = WebApplication.CreateBuilder(args);
+builder.Configuration["store:Prefix"] = "web/";
 builder.AddLutraClient("store");
 builder.Services.AddHealthChecks().AddLutra();
 builder.Services.AddLutraCache();
@@ -15,7 +16,7 @@ builder.Services.AddStateMachine<Sum, int, int>("sum/");
 
 var app = builder.Build();
 var store = app.Services.GetRequiredService<ILutraClient>();
-builder.Configuration.AddLutra(store, "settings/", reloadOnChange: true);
+builder.Configuration.AddLutra(store, "settings/", optional: true, reloadOnChange: true);
 
 app.MapHealthChecks("/health");
 app.MapGet("/runtime", () => Environment.Version.Major);

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization.Metadata;
 using Lutra.Abstractions;
 using Lutra.Abstractions.Documents;
 
-namespace Lutra.Cli.Commands.Programs.Rollouts;
+namespace Lutra.Client.Rollouts;
 
 /// <summary>The keys under a rollout's prefix. They refer to settings only by revision, so they reveal nothing about values.</summary>
 internal sealed class RolloutStore(ILutraClient client, string prefix)
@@ -50,14 +50,11 @@ internal sealed class RolloutStore(ILutraClient client, string prefix)
     {
         var read = await client.Transaction()
             .Then(Do.Get(GoodKey), Do.Get(FailureKey), Do.Get(RequestKey), Do.Get(AttemptsKey), Do.Get(DownKey))
-            .RunAsync(default, cancellationToken);
+            .RunAsync(default, cancellationToken).ConfigureAwait(false);
         var (good, failure, request, attempts) = (read.ReadKey(0), read.ReadKey(1), read.ReadKey(2), read.ReadKey(3));
-        var goodRevision = good is null ? 0 : Parse(good, RolloutJson.Default.Int64);
-
-        // A key that names a revision after its own was imported from another store.
         return new RolloutState(
             read.Revision.Value,
-            goodRevision < good?.ModRevision.Value ? goodRevision : 0,
+            GoodRevisionOf(good),
             failure is null ? null : Parse(failure, RolloutJson.Default.RolloutFailure),
             read.ReadKey(4) is { } down ? Parse(down, RolloutJson.Default.DownReplica) : null,
             attempts is null ? [] : Parse(attempts, RolloutJson.Default.AttemptArray),
@@ -65,22 +62,36 @@ internal sealed class RolloutStore(ILutraClient client, string prefix)
             [When.Unchanged(GoodKey, good?.ModRevision ?? default), When.Unchanged(FailureKey, failure?.ModRevision ?? default)]);
     }
 
-    public async Task<List<ReplicaReport>> ReadReplicasAsync(string? exceptKey, CancellationToken cancellationToken) =>
-        await new RangePager(client).KeysAsync(Do.GetPrefix(ReplicasPrefix), cancellationToken)
-            .Where(found => found.KeyText() != exceptKey)
-            .Select(found => Parse(found, RolloutJson.Default.ReplicaReport))
-            .OrderBy(replica => replica.Name, StringComparer.Ordinal)
-            .ToListAsync(cancellationToken);
+    /// <summary>The last good and the failed revision, or 0. Unlike <see cref="ReadAsync"/>, it can do without a majority.</summary>
+    public async Task<(long Good, long Failed)> ReadVerdictsAsync(ReadOptions options, CancellationToken cancellationToken)
+    {
+        var failure = await client.GetAsync(FailureKey, options, cancellationToken).ConfigureAwait(false);
+        var good = await client.GetAsync(GoodKey, options, cancellationToken).ConfigureAwait(false);
+        return (GoodRevisionOf(good), failure is null ? 0 : Parse(failure, RolloutJson.Default.RolloutFailure).Revision);
+    }
+
+    public async Task<List<ReplicaReport>> ReadReplicasAsync(string? exceptKey, CancellationToken cancellationToken)
+    {
+        List<ReplicaReport> replicas = [];
+        await foreach (var found in new RangePager(client).KeysAsync(Do.GetPrefix(ReplicasPrefix), cancellationToken).ConfigureAwait(false))
+        {
+            if (found.KeyText() != exceptKey)
+                replicas.Add(Parse(found, RolloutJson.Default.ReplicaReport));
+        }
+
+        return [.. replicas.OrderBy(replica => replica.Name, StringComparer.Ordinal)];
+    }
 
     public async Task<bool> IsRegisteredAsync(string id, CancellationToken cancellationToken) =>
-        !(await client.RangeAsync(Do.Get($"{ReplicasPrefix}{id}"), default, cancellationToken)).KeyValues.IsEmpty;
+        !(await client.RangeAsync(Do.Get($"{ReplicasPrefix}{id}"), default, cancellationToken).ConfigureAwait(false)).KeyValues.IsEmpty;
 
     /// <summary>Asks all replicas to read their settings and report, and returns the revision of the request.</summary>
     public async Task<long> RequestReportsAsync(CancellationToken cancellationToken) =>
-        (await client.PutAsync(Do.Put(RequestKey, ""), default, cancellationToken)).Revision.Value;
+        (await client.PutAsync(Do.Put(RequestKey, ""), default, cancellationToken).ConfigureAwait(false)).Revision.Value;
 
     public async Task RecordAttemptsAsync(Attempt[] attempts, CancellationToken cancellationToken) =>
-        await client.PutAsync(Do.PutJson(AttemptsKey, attempts, RolloutJson.Default.AttemptArray), default, cancellationToken);
+        await client.PutAsync(Do.PutJson(AttemptsKey, attempts, RolloutJson.Default.AttemptArray), default, cancellationToken)
+            .ConfigureAwait(false);
 
     /// <summary>Returns false instead of waiting out an outage.</summary>
     public async Task<bool> TryRecordDownAsync(DownReplica down)
@@ -93,14 +104,15 @@ internal sealed class RolloutStore(ILutraClient client, string prefix)
     }
 
     public async Task ClearDownAsync(CancellationToken cancellationToken) =>
-        await client.DeleteAsync(Do.Delete(DownKey), default, cancellationToken);
+        await client.DeleteAsync(Do.Delete(DownKey), default, cancellationToken).ConfigureAwait(false);
 
     /// <summary>Returns false if the store does not answer.</summary>
     public async Task<bool> IsCompactedAsync(long revision, CancellationToken cancellationToken)
     {
         try
         {
-            await client.RangeAsync(Do.Get(GoodKey) with { Revision = new Revision(revision) }, default, cancellationToken);
+            await client.RangeAsync(Do.Get(GoodKey) with { Revision = new Revision(revision) }, default, cancellationToken)
+                .ConfigureAwait(false);
             return false;
         }
         catch (LutraException failure)
@@ -134,6 +146,10 @@ internal sealed class RolloutStore(ILutraClient client, string prefix)
     public Task ClearAsync(RolloutFailure failure, CancellationToken cancellationToken) =>
         UpdateAsync(state => state.Failure?.Revision == failure.Revision ? [Do.Delete(FailureKey)] : [], cancellationToken);
 
+    // A key that names a revision after its own was imported from another store.
+    private static long GoodRevisionOf(KeyValue? good) =>
+        good is not null && Parse(good, RolloutJson.Default.Int64) is var revision && revision < good.ModRevision.Value ? revision : 0;
+
     private static T Parse<T>(KeyValue found, JsonTypeInfo<T> type)
     {
         try
@@ -142,16 +158,18 @@ internal sealed class RolloutStore(ILutraClient client, string prefix)
         }
         catch (JsonException)
         {
-            throw JobCommand.Usage(
+            throw new LutraException(
+                LutraError.InvalidArgument,
                 $"The key {SettingNames.Quote(found.KeyText())} was not written by a rollout. Delete it, or use another prefix.");
         }
     }
 
     private async Task UpdateAsync(Func<RolloutState, Operation[]> writesFor, CancellationToken cancellationToken)
     {
-        while (await ReadAsync(cancellationToken) is var state && writesFor(state) is { Length: > 0 } writes)
+        while (await ReadAsync(cancellationToken).ConfigureAwait(false) is var state && writesFor(state) is { Length: > 0 } writes)
         {
-            if ((await client.Transaction().If(state.IsUnchanged).Then(writes).RunAsync(default, cancellationToken)).Succeeded)
+            if ((await client.Transaction().If(state.IsUnchanged).Then(writes).RunAsync(default, cancellationToken)
+                .ConfigureAwait(false)).Succeeded)
                 return;
         }
     }

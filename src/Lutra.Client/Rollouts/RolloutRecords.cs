@@ -1,11 +1,11 @@
 using System.Text.Json.Serialization;
 
-namespace Lutra.Cli.Commands.Programs.Rollouts;
+namespace Lutra.Client.Rollouts;
 
 /// <param name="Revision">The revision at which the program's settings were read.</param>
 /// <param name="Answers">The revision of the newest request for reports that the replica knew when it last read the settings.</param>
 /// <param name="Serving">Whether the program is ready, with whichever settings it has.</param>
-/// <param name="Steady">See <see cref="ProgramRun.IsSteady"/>.</param>
+/// <param name="Steady">Whether it has been ready for <c>--min-serving</c>. An application, which is never restarted, always has.</param>
 internal sealed record ReplicaReport(string Name, string State, long Revision, long Answers, bool Serving = false, bool? Steady = null)
 {
     public const string Starting = "starting";

@@ -1,37 +1,38 @@
 using Lutra.Abstractions.Documents;
 
-namespace Lutra.Cli.Commands.Programs.Rollouts;
+namespace Lutra.Client.Rollouts;
 
-/// <summary>A replica's variables at one revision, or the reason why that revision gives none.</summary>
+/// <summary>A replica's variables or settings at one revision, or the reason why that revision gives none.</summary>
 internal sealed record SettingsVersion(long Revision, SortedDictionary<string, string> Variables, LutraException? Fault = null)
 {
-    /// <summary>As in <see cref="EnvironmentState"/>.</summary>
+    /// <summary>The keys that give the variables, with secrets still encrypted.</summary>
     public StoredSettings[] Layers { get; init; } = [];
 
-    /// <summary>Whether these come from the <see cref="FallbackFile"/>, and so say nothing about any revision.</summary>
+    /// <summary>Whether these come from a <see cref="SettingsFile"/>, and so say nothing about any revision.</summary>
     public bool IsFromFile => Revision == 0;
 
     public bool IsGone => Fault?.Error is LutraError.Compacted or LutraError.FutureRevision;
-
-    public static SettingsVersion Of(EnvironmentState state) => new(state.Revision.Value, state.Variables) { Layers = state.Layers };
 
     public bool IsSameAs(SettingsVersion other) =>
         (IsGone && other.IsGone) || (Fault?.Message == other.Fault?.Message && Variables.SequenceEqual(other.Variables));
 }
 
 /// <summary>Reads a replica's settings at past revisions. It needs only range reads, so it also works on etcd.</summary>
-internal sealed class SettingsHistory(StoredEnvironment environment)
+internal sealed class SettingsHistory(Func<Revision, CancellationToken, Task<SettingsVersion>> read)
 {
     public const int ChangesMax = 10;
+
+    /// <summary>Whether the fault lies in the keys that were read, so that reading them again would not help.</summary>
+    public static bool NeedsChange(LutraException failure) =>
+        failure.Error is LutraError.InvalidArgument or LutraError.TooLarge or LutraError.KeyNotFound;
 
     public async Task<SettingsVersion> ReadAsync(long revision, CancellationToken cancellationToken)
     {
         try
         {
-            return SettingsVersion.Of(await environment.ReadAtAsync(new Revision(revision), cancellationToken));
+            return await read(new Revision(revision), cancellationToken).ConfigureAwait(false);
         }
-        catch (LutraException fault)
-            when (ChangeBursts.NeedsChange(fault) || fault.Error is LutraError.Compacted or LutraError.FutureRevision)
+        catch (LutraException fault) when (NeedsChange(fault) || fault.Error is LutraError.Compacted or LutraError.FutureRevision)
         {
             return new(revision, [], fault);
         }
@@ -47,7 +48,7 @@ internal sealed class SettingsHistory(StoredEnvironment environment)
     {
         List<long> changes = [];
         var unchangedUntil = from.Revision;
-        await SearchAsync(from, to);
+        await SearchAsync(from, to).ConfigureAwait(false);
         return (changes, unchangedUntil);
 
         async Task SearchAsync(SettingsVersion older, SettingsVersion newer)
@@ -56,9 +57,10 @@ internal sealed class SettingsHistory(StoredEnvironment environment)
                 return;
             if (newer.Revision - older.Revision > 1)
             {
-                var middle = await ReadAsync(older.Revision + ((newer.Revision - older.Revision) / 2), cancellationToken);
-                await SearchAsync(older, middle);
-                await SearchAsync(middle, newer);
+                var middle = await ReadAsync(older.Revision + ((newer.Revision - older.Revision) / 2), cancellationToken)
+                    .ConfigureAwait(false);
+                await SearchAsync(older, middle).ConfigureAwait(false);
+                await SearchAsync(middle, newer).ConfigureAwait(false);
             }
             else if (!older.IsGone)
             {

@@ -1,6 +1,6 @@
 using Lutra.Abstractions.Failures;
 
-namespace Lutra.Cli.Commands.Programs.Rollouts;
+namespace Lutra.Client.Rollouts;
 
 /// <summary>Keeps a replica's report in a leased key. It writes in the background, so that an outage never delays the program.</summary>
 internal sealed class Registration(RolloutStore store) : IAsyncDisposable
@@ -20,8 +20,8 @@ internal sealed class Registration(RolloutStore store) : IAsyncDisposable
 
     public ReplicaReport Report { get; set; } = new($"{Environment.MachineName}:{Environment.ProcessId}", ReplicaReport.Starting, 0, 0);
 
-    /// <summary>It is asked at every write, because it can become steady while the replica waits for the lock.</summary>
-    public ProgramRun? Program { get; set; }
+    /// <summary>It is asked at every write, because a program can become steady while the replica waits for the lock.</summary>
+    public Func<bool> IsSteady { get; init; } = static () => true;
 
     /// <summary>If set, it is recorded in place of the report at the end.</summary>
     public DownReplica? Down { get; set; }
@@ -37,9 +37,9 @@ internal sealed class Registration(RolloutStore store) : IAsyncDisposable
         var isReadable = false;
         try
         {
-            await store.ReadAsync(cancellationToken);
+            await store.ReadAsync(cancellationToken).ConfigureAwait(false);
             isReadable = true;
-            await PublishAsync(cancellationToken);
+            await PublishAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (LutraException denied) when (denied.Error == LutraError.Denied)
         {
@@ -57,10 +57,10 @@ internal sealed class Registration(RolloutStore store) : IAsyncDisposable
     /// <summary>Writes the report now, if it has changed.</summary>
     public async Task PublishAsync(CancellationToken cancellationToken)
     {
-        await writing.WaitAsync(cancellationToken);
+        await writing.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            await WriteAsync(cancellationToken);
+            await WriteAsync(cancellationToken).ConfigureAwait(false);
         }
         finally
         {
@@ -71,12 +71,12 @@ internal sealed class Registration(RolloutStore store) : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         attempts.Dispose();
-        await ending.CancelAsync();
+        await ending.CancelAsync().ConfigureAwait(false);
         await keeping.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // If the record cannot be written, the report stands in for it until it expires.
-        if (lease is not null && (Down is null || await store.TryRecordDownAsync(Down)))
-            await RolloutStore.ReleaseAsync(lease);
+        if (lease is not null && (Down is null || await store.TryRecordDownAsync(Down).ConfigureAwait(false)))
+            await RolloutStore.ReleaseAsync(lease).ConfigureAwait(false);
         writing.Dispose();
         timer.Dispose();
         ending.Dispose();
@@ -85,11 +85,11 @@ internal sealed class Registration(RolloutStore store) : IAsyncDisposable
     // A write that fails is repeated at the next tick.
     private async Task KeepAsync()
     {
-        while (await timer.WaitForNextTickAsync(ending.Token))
+        while (await timer.WaitForNextTickAsync(ending.Token).ConfigureAwait(false))
         {
             try
             {
-                await PublishAsync(ending.Token);
+                await PublishAsync(ending.Token).ConfigureAwait(false);
                 attempts.Succeeded();
             }
             catch (Exception failure)
@@ -103,12 +103,13 @@ internal sealed class Registration(RolloutStore store) : IAsyncDisposable
     {
         // A lost lease is left to expire: revoking it would make the replica look dead until its key has moved to the new one.
         if (lease is null || lease.Lost.IsCancellationRequested)
-            (lease, written) = (await HeldLease.GrantAsync(store.Client, RolloutStore.Hold, cancellationToken), null);
-        var report = Report with { Steady = Program is { IsSteady: true } };
+            (lease, written) = (await HeldLease.GrantAsync(store.Client, RolloutStore.Hold, cancellationToken).ConfigureAwait(false), null);
+        var report = Report with { Steady = IsSteady() };
         if (report == written)
             return;
         written = null;
-        await store.Client.PutAsync(Do.PutJson(Key, report, RolloutJson.Default.ReplicaReport, lease.Id), default, cancellationToken);
+        await store.Client.PutAsync(Do.PutJson(Key, report, RolloutJson.Default.ReplicaReport, lease.Id), default, cancellationToken)
+            .ConfigureAwait(false);
         written = report;
     }
 }

@@ -1,0 +1,131 @@
+using System.Diagnostics.CodeAnalysis;
+using Lutra.Abstractions.Documents;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+
+namespace Lutra.Extensions.Hosting.Configuration;
+
+/// <summary>
+/// Tries settings on all options that a host binds to its configuration. Only the thread of the trial sees them, so the application never
+/// reads settings that fail.
+/// </summary>
+internal sealed class OptionsTrial(IServiceProvider services, IEnumerable<ServiceDescriptor> registered)
+{
+    private const int NamesMax = 5;
+
+    // Not an AsyncLocal, which would flow into the timers and tasks that a Configure delegate starts.
+    [ThreadStatic]
+    private static Candidate? shown;
+
+    private readonly Lazy<Probe[]> probes = new(() =>
+    [
+        .. registered.Select(each => each.ServiceType).Distinct()
+            .Where(type => type.IsConstructedGenericType && type.GetGenericTypeDefinition() == typeof(IOptionsChangeTokenSource<>))
+            .Select(type => ProbeOf(type.GenericTypeArguments[0])),
+    ]);
+
+    /// <summary>What a provider must show to this thread instead of its own data; null outside a trial.</summary>
+    public static ConfigurationProvider? CandidateOf(IConfigurationProvider provider) => shown?.Owner == provider ? shown : null;
+
+    /// <summary>Says which settings the options refuse, without their values; null if there are none.</summary>
+    /// <param name="changed">The settings that are on trial. Options that read none of them, and fail already, do not count.</param>
+    public string? FaultOf(IConfigurationProvider provider, Dictionary<string, string?> data, IReadOnlyCollection<string> changed)
+    {
+        // This comes first, so that a singleton which the options need is not created from the candidate, and does not keep it.
+        var known = Run(candidate: null).Select(failure => (failure.Options, failure.Cause.Message)).ToHashSet();
+        var faults = (
+            from failure in Run(new Candidate(provider, data))
+            let read = changed.Where(failure.Asked.Contains).ToArray()
+            where read.Length > 0 || !known.Contains((failure.Options, failure.Cause.Message))
+            select Describe(failure, read.Length > 0 ? read : [.. changed], data)).Take(NamesMax).ToArray();
+        return faults.Length > 0 ? string.Join(' ', faults) : null;
+    }
+
+    // The messages of binders and validators may quote a secret, so they serve only to choose among the settings.
+    private static string Describe(Failure failure, string[] suspects, Dictionary<string, string?> data)
+    {
+        Func<string, string>[] mentions =
+            [name => $"'{name}'", name => $"'{data.GetValueOrDefault(name)}'", ConfigurationPath.GetSectionKey];
+        var message = failure.Cause.Message;
+        var names = mentions
+            .Select(mention => Array.FindAll(suspects, name => message.Contains(mention(name), StringComparison.OrdinalIgnoreCase)))
+            .FirstOrDefault(named => named.Length > 0, suspects);
+        var list = string.Join(" or ", names.Take(NamesMax).Select(SettingNames.Quote)) + (names.Length > NamesMax ? " or another" : "");
+        return failure.Cause is OptionsValidationException
+            ? $"The setting {list} fails the validation of {failure.Options}."
+            : $"The setting {list} cannot be bound to {failure.Options}.";
+    }
+
+    [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(Probe<>))]
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Options are classes, which share their native code.")]
+    [UnconditionalSuppressMessage("Trimming", "IL2055", Justification = "The application's use of the options keeps their constructor.")]
+    [UnconditionalSuppressMessage("Trimming", "IL2071", Justification = "The same.")]
+    private static Probe ProbeOf(Type options) => (Probe)Activator.CreateInstance(typeof(Probe<>).MakeGenericType(options))!;
+
+    private List<Failure> Run(Candidate? candidate)
+    {
+        List<Failure> failures = [];
+        var scope = services.CreateAsyncScope();
+        try
+        {
+            foreach (var (options, create) in probes.Value.SelectMany(probe => probe.Factories(scope.ServiceProvider)))
+            {
+                try
+                {
+                    (shown = candidate)?.Asked.Clear();
+                    create();
+                }
+                catch (Exception cause) when (cause is not ObjectDisposedException)
+                {
+                    failures.Add(new(options, cause, new(candidate?.Asked ?? [], StringComparer.OrdinalIgnoreCase)));
+                }
+                finally
+                {
+                    shown = null;
+                }
+            }
+        }
+        finally
+        {
+            scope.DisposeAsync().AsTask().GetAwaiter().GetResult();
+        }
+
+        return failures;
+    }
+
+    /// <param name="Asked">The settings that the options looked for.</param>
+    private sealed record Failure(string Options, Exception Cause, HashSet<string> Asked);
+
+    private sealed class Candidate : ConfigurationProvider
+    {
+        public Candidate(IConfigurationProvider owner, Dictionary<string, string?> data) => (Owner, Data) = (owner, data);
+
+        public IConfigurationProvider Owner { get; }
+
+        public List<string> Asked { get; } = [];
+
+        public override bool TryGet(string key, out string? value)
+        {
+            Asked.Add(key);
+            return base.TryGet(key, out value);
+        }
+    }
+
+    private abstract class Probe
+    {
+        public abstract IEnumerable<(string Options, Action Create)> Factories(IServiceProvider scope);
+    }
+
+    private sealed class Probe<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T> : Probe
+        where T : class
+    {
+        public override IEnumerable<(string Options, Action Create)> Factories(IServiceProvider scope)
+        {
+            foreach (var name in scope.GetServices<IOptionsChangeTokenSource<T>>().Select(source => source.Name ?? "").Distinct())
+                yield return ($"{typeof(T).Name}{(name.Length > 0 ? $" '{name}'" : "")}", () => Create(scope, name));
+        }
+
+        private static void Create(IServiceProvider scope, string name) => scope.GetRequiredService<IOptionsFactory<T>>().Create(name);
+    }
+}

@@ -1,0 +1,99 @@
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Primitives;
+
+namespace Lutra.Extensions.Hosting.Configuration;
+
+/// <summary>Gives the providers in a host's configuration the host's options to try their settings on.</summary>
+/// <remarks>
+/// It does so when it is created, which is before the other hosted services are, and before the host validates its options. A provider
+/// knows nothing of its host, so a host without any of Lutra's services is found by the event that .NET raises when one is built.
+/// </remarks>
+internal sealed class SettingsGuard : IHostedService
+{
+    private static readonly Lazy<IDisposable> Listening = new(() => DiagnosticListener.AllListeners.Subscribe(new HostFinder()));
+
+    private SettingsGuard(IServiceProvider services, IEnumerable<ServiceDescriptor> registered)
+    {
+        var (configuration, lifetime) = (services.GetService<IConfiguration>(), services.GetService<IHostApplicationLifetime>());
+        if (configuration is null)
+            return;
+        var trial = new OptionsTrial(services, registered);
+        GuardAll();
+
+        // A provider can also be added to a running host.
+        ChangeToken.OnChange(configuration.GetReloadToken, GuardAll);
+
+        void GuardAll()
+        {
+            foreach (var provider in ProvidersOf(configuration))
+                provider.Guard(trial, lifetime);
+        }
+    }
+
+    public static void AddTo(IServiceCollection services)
+    {
+        if (services.Any(each => each.ServiceType == typeof(Added)))
+            return;
+        services.AddSingleton(new Added());
+        services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(provider => new SettingsGuard(provider, services)));
+    }
+
+    public static void AddToComingHosts() => _ = Listening.Value;
+
+    public static IEnumerable<LutraConfigurationProvider> ProvidersOf(IConfiguration? configuration) =>
+        ((configuration as IConfigurationRoot)?.Providers ?? []).SelectMany(provider => provider switch
+        {
+            LutraConfigurationProvider own => [own],
+            ChainedConfigurationProvider chained => ProvidersOf(chained.Configuration),
+            _ => [],
+        });
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    private sealed class Added;
+
+    private sealed class HostFinder : IObserver<DiagnosticListener>, IObserver<KeyValuePair<string, object?>>
+    {
+        private const string Container = "Microsoft.Extensions.DependencyInjection";
+        private const string Descriptors = "_descriptors";
+
+        public void OnNext(DiagnosticListener value)
+        {
+            if (value.Name == "Microsoft.Extensions.Hosting")
+                value.Subscribe(this, static name => name == "HostBuilt");
+        }
+
+        public void OnNext(KeyValuePair<string, object?> value)
+        {
+            if (value.Value is IHost { Services: var services } && services.GetService<Added>() is null
+                && ProvidersOf(services.GetService<IConfiguration>()).Any())
+                _ = new SettingsGuard(services, RegistrationsOf(services));
+        }
+
+        public void OnCompleted()
+        {
+        }
+
+        public void OnError(Exception error)
+        {
+        }
+
+        // A container that is built has no public list of its services.
+        [DynamicDependency(Descriptors, $"{Container}.ServiceLookup.CallSiteFactory", Container)]
+        [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "The field is kept.")]
+        private static IEnumerable<ServiceDescriptor> RegistrationsOf(IServiceProvider services)
+        {
+            var catalog = services.GetService<IServiceProviderIsService>();
+            return catalog?.GetType().GetField(Descriptors, BindingFlags.Instance | BindingFlags.NonPublic)?.GetValue(catalog)
+                as IEnumerable<ServiceDescriptor> ?? throw new InvalidOperationException(
+                    "Lutra cannot find this container's options to try settings on. Call services.AddHealthChecks().AddLutra().");
+        }
+    }
+}

@@ -1,0 +1,99 @@
+using System.Text;
+using Lutra.Abstractions;
+using Lutra.Abstractions.Coordination;
+using Lutra.Abstractions.Documents;
+using Lutra.Abstractions.Failures;
+using Lutra.Abstractions.Watches;
+using Lutra.Client.Rollouts;
+
+namespace Lutra.Extensions.Hosting.Configuration;
+
+/// <summary>What a provider reads at its start.</summary>
+/// <param name="Good">The last good settings of the rollout, if they can be read.</param>
+/// <param name="HasFailed">Whether a replica has refused the current settings.</param>
+internal sealed record FirstSettings(SettingsVersion Current, SettingsVersion? Good = null, bool HasFailed = false);
+
+/// <summary>Reads and follows the settings under a prefix. They are named by their paths, and their secrets stay encrypted.</summary>
+internal sealed class SettingsReader(ILutraClient store, string prefix)
+{
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMilliseconds(400);
+
+    private readonly KeyRange range = KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix));
+
+    public SettingsHistory History(ReadOptions options = default) => new((revision, stop) => ReadAsync(revision, options, stop));
+
+    /// <param name="mayComeLater">Whether to return null rather than wait for an embedded node to find a majority.</param>
+    public async ValueTask<FirstSettings?> ReadFirstAsync(RolloutStore? rollout, bool mayComeLater, CancellationToken cancellationToken)
+    {
+        if (!mayComeLater || store is not IEmbeddedStore)
+        {
+            var best = await store.BestReadOptionsAsync(range, cancellationToken).ConfigureAwait(false);
+            return await ReadFirstAsync(rollout, best, cancellationToken).ConfigureAwait(false);
+        }
+
+        foreach (var consistency in (Consistency[])[Consistency.Linearizable, Consistency.Local])
+        {
+            using var timeout = new CancellationTokenSource(StartTimeout);
+            var reading = ReadFirstAsync(rollout, new ReadOptions(consistency), timeout.Token);
+            await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (reading.IsCompletedSuccessfully)
+                return await reading.ConfigureAwait(false);
+        }
+
+        return null;
+    }
+
+    /// <param name="changed">Gets all settings after each change, and a revision that had been seen before they were read.</param>
+    /// <param name="seen">Returns the newest revision that the caller has seen.</param>
+    public Task FollowAsync(
+        Action<SettingsVersion, long> changed, Func<long> seen, FailureReporter reporter, CancellationToken cancellationToken)
+    {
+        var values = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        var previous = seen();
+        var watch = new ListAndWatch(store, range) { MayBeginLocally = true, Reporter = reporter };
+        return watch.FollowAsync(Apply, interrupted: _ => previous = seen(), cancellationToken);
+
+        void Apply(WatchBatch batch)
+        {
+            // The prefix may enclose a busy cache.
+            var concernsSettings = watch.HasListedLast;
+            foreach (var (isDelete, key, _) in batch.Events)
+            {
+                var isSetting = !isDelete && StoredSettings.IsSetting(key);
+                concernsSettings |= values.Remove(PathOf(key)) || isSetting;
+                if (isSetting)
+                    values[PathOf(key)] = key.Text();
+            }
+
+            if (concernsSettings)
+                changed(new(batch.Revision.Value, new(values, StringComparer.Ordinal)), previous);
+            previous = batch.Revision.Value;
+        }
+    }
+
+    private async Task<FirstSettings> ReadFirstAsync(RolloutStore? rollout, ReadOptions options, CancellationToken cancellationToken)
+    {
+        var (good, failed) = rollout is null ? default : await rollout.ReadVerdictsAsync(options, cancellationToken).ConfigureAwait(false);
+        var current = await ReadAsync(default, options, cancellationToken).ConfigureAwait(false);
+        if (good == 0 || await History(options).ReadAsync(good, cancellationToken).ConfigureAwait(false) is not { Fault: null } earlier)
+            return new(current);
+        return new(current, earlier, failed > 0 && current.IsSameAs(await History(options).ReadAsync(failed, cancellationToken)
+            .ConfigureAwait(false)));
+    }
+
+    private async Task<SettingsVersion> ReadAsync(Revision revision, ReadOptions options, CancellationToken cancellationToken)
+    {
+        var values = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        var pages = new RangePager(store, options).PagesAsync(new RangeOperation(range, Revision: revision), cancellationToken);
+        await foreach (var page in pages.ConfigureAwait(false))
+        {
+            revision = page.Revision;
+            foreach (var key in page.KeyValues.Where(StoredSettings.IsSetting))
+                values[PathOf(key)] = key.Text();
+        }
+
+        return new(revision.Value, values);
+    }
+
+    private string PathOf(KeyValue entry) => Encoding.UTF8.GetString(entry.Key.Span[range.From.Length..]);
+}

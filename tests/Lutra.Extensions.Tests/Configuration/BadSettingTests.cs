@@ -1,0 +1,203 @@
+using System.Collections.Concurrent;
+using System.ComponentModel.DataAnnotations;
+using Lutra.Client;
+using Lutra.Client.Rollouts;
+using Lutra.Extensions.Tests.Support;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace Lutra.Extensions.Tests.Configuration;
+
+/// <summary>An application never sees settings that its options refuse.</summary>
+public sealed class BadSettingTests(RunningStore running) : IDisposable
+{
+    private readonly LutraNode store = running.Node;
+    private readonly string prefix = $"{Guid.NewGuid()}/";
+    private readonly RolloutStore rollout = new(running.Node, $"rollouts/{Guid.NewGuid()}/");
+    private readonly ConcurrentQueue<string> errors = [];
+    private readonly List<IHost> hosts = [];
+
+    public void Dispose() => hosts.ForEach(host => host.Dispose());
+
+    [Theory]
+    [InlineData("Shop/Max", "hunter2", "'Shop:Max' cannot be bound to Shop.")]
+    [InlineData("Shop/Max", "70001", "'Shop:Max' fails the validation of Shop.")]
+    [InlineData("Eu/Max", "hunter2", "'Eu:Max' cannot be bound to Shop 'eu'.")]
+    [InlineData("Logging/LogLevel/Default", "hunter2", "'Logging:LogLevel:Default' cannot be bound to LoggerFilterOptions.")]
+    public async Task A_refused_change_is_named_without_its_value_and_waits_for_its_correction(string key, string value, string told)
+    {
+        await SetAsync("Shop/Max", "100");
+        var host = await StartAsync();
+        await store.Transaction().Then(Do.Put(prefix + key, value), Do.Put($"{prefix}Shop/Name", "new")).RunAsync();
+        var health = await UntilAsync(host, HealthStatus.Degraded);
+        Assert.Contains($"The setting {told}", health);
+        Assert.DoesNotContain(value, health);
+        ((IConfigurationRoot)host.Services.GetRequiredService<IConfiguration>()).Reload();
+        Assert.Equal((100, null), (ShopOf(host).Max, ShopOf(host).Name));
+
+        await SetAsync(key, "5");
+        await UntilAsync(host, HealthStatus.Healthy);
+        await Poll.UntilAsync(() => ShopOf(host).Name == "new");
+    }
+
+    [Fact]
+    public async Task A_host_without_any_service_of_Lutra_is_protected_too()
+    {
+        await SetAsync("Shop/Max", "100");
+        hosts.Add(new HostBuilder()
+            .ConfigureAppConfiguration(configuration => configuration.AddLutra(store, prefix, Options()))
+            .ConfigureServices(services => services.AddOptions<Shop>().BindConfiguration("Shop")).Build());
+        await SetAsync("Shop/Max", "1,000");
+        await Poll.UntilAsync(() => !errors.IsEmpty);
+        Assert.Equal(100, ShopOf(hosts[0]).Max);
+    }
+
+    [Fact]
+    public async Task A_provider_that_is_added_to_a_running_host_is_protected_too()
+    {
+        await SetAsync("Shop/Max", "100");
+        var host = await StartAsync(add: _ => { });
+        ((IConfigurationBuilder)host.Services.GetRequiredService<IConfiguration>()).AddLutra(store, prefix, Options());
+        await SetAsync("Shop/Max", "1,000");
+        await UntilAsync(host, HealthStatus.Degraded);
+        Assert.Equal(100, ShopOf(host).Max);
+    }
+
+    [Fact]
+    public async Task Required_settings_are_never_empty_except_at_a_start_in_Development_or_with_an_embedded_node()
+    {
+        Assert.Contains("lutra apply", (await Assert.ThrowsAsync<LutraException>(() => StartAsync())).Message);
+        var embedded = await StartAsync(add: each => each.AddLutra(store, prefix, Options()));
+        IHost[] empty = [await StartAsync(environment: Environments.Development), embedded];
+        foreach (var host in empty)
+            Assert.Contains("has no settings", await UntilAsync(host, HealthStatus.Degraded));
+
+        await SetAsync("Shop/Max", "100");
+        foreach (var host in empty)
+            await UntilAsync(host, HealthStatus.Healthy);
+        await store.DeletePrefixAsync(prefix);
+        await UntilAsync(empty[0], HealthStatus.Degraded);
+        Assert.Equal(100, ShopOf(empty[0]).Max);
+    }
+
+    [Fact]
+    public async Task Refused_settings_fail_a_start_unless_they_are_optional()
+    {
+        await SetAsync("Shop/Max", "70001");
+        Assert.Contains("'Shop:Max'", (await Assert.ThrowsAsync<LutraException>(() => StartAsync())).Message);
+        var host = await StartAsync(add: each => each.AddLutra(store, prefix, optional: true));
+        await UntilAsync(host, HealthStatus.Degraded);
+        Assert.Equal(1, ShopOf(host).Max);
+    }
+
+    [Theory]
+    [InlineData("Shop/Max")]
+    [InlineData("Logging/LogLevel/Default")]
+    public async Task A_rollout_names_the_revision_to_undo_and_a_new_replica_starts_on_the_last_good_settings(string key)
+    {
+        await SetAsync("Shop/Max", "100");
+        var first = await StartAsync(Options(rollout.Prefix));
+        await UntilReportedAsync(ReplicaReport.Ready);
+        var bad = await SetAsync(key, "1,000x");
+        await store.PutAsync($"unrelated/{prefix}", "");
+        var failure = (await Poll.ValueAsync(() => rollout.ReadAsync(default), state => state.Failure is not null)).Failure!;
+        Assert.Equal([bad.Value], failure.Undo);
+        Assert.Contains(key.Replace('/', ':'), failure.Reason);
+
+        var second = await StartAsync(Options(rollout.Prefix));
+        Assert.Equal(100, ShopOf(second).Max);
+        await UntilAsync(second, HealthStatus.Degraded);
+        await UntilReportedAsync(ReplicaReport.Halted, ReplicaReport.Halted);
+
+        await first.StopAsync();
+        await SetAsync(key, "5");
+        await UntilReportedAsync(ReplicaReport.Ready);
+        Assert.Null((await rollout.ReadAsync(default)).Failure);
+    }
+
+    [Fact]
+    public async Task A_change_that_no_replica_has_seen_is_refused_by_the_next_one_to_start()
+    {
+        await SetAsync("Shop/Max", "100");
+        var first = await StartAsync(Options(rollout.Prefix));
+        await UntilReportedAsync(ReplicaReport.Ready);
+        await first.StopAsync();
+        await SetAsync("Shop/Max", "1,000");
+        Assert.Equal(100, ShopOf(await StartAsync(Options(rollout.Prefix))).Max);
+        await Poll.ValueAsync(() => rollout.ReadAsync(default), state => state.Failure is not null);
+    }
+
+    [Fact]
+    public async Task The_fallback_file_has_the_last_good_settings_for_a_start_without_the_store()
+    {
+        var folder = Directory.CreateTempSubdirectory("lutra-fallback-");
+        var options = Options(file: Path.Combine(folder.FullName, "settings.json"));
+        await SetAsync("Shop/Max", "100");
+        var host = await StartAsync(options);
+        await SetAsync("Shop/Max", "200");
+        await Poll.UntilAsync(() => ShopOf(host).Max == 200);
+        await SetAsync("Shop/Max", "1,000");
+        await UntilAsync(host, HealthStatus.Degraded);
+        Assert.Equal(200, ShopOf(await StartAsync(options)).Max);
+
+        var nowhere = Endpoints.ParseList($"localhost:{LoopbackPorts.Next()}");
+        await using var down = new LutraClient(new() { Endpoints = nowhere, ConnectTimeout = TimeSpan.Zero });
+        Assert.Equal(200, ShopOf(await StartAsync(add: each => each.AddLutra(down, prefix, options))).Max);
+        folder.Delete(recursive: true);
+    }
+
+    private static Shop ShopOf(IHost host) => host.Services.GetRequiredService<IOptionsMonitor<Shop>>().CurrentValue;
+
+    private static async Task<string?> UntilAsync(IHost host, HealthStatus status)
+    {
+        var checks = host.Services.GetRequiredService<HealthCheckService>();
+        return (await Poll.ValueAsync(() => checks.CheckHealthAsync(), health => health.Status == status)).Entries["lutra"].Description;
+    }
+
+    private LutraConfigurationOptions Options(string? reportsUnder = null, string? file = null) => new()
+    {
+        ReloadOnChange = true,
+        Rollout = reportsUnder,
+        FallbackFile = file,
+        OnReloadError = error => errors.Enqueue(error.Message),
+    };
+
+    private async Task<Revision> SetAsync(string key, string value) => (await store.PutAsync(prefix + key, value)).Revision;
+
+    private async Task UntilReportedAsync(params string[] states)
+    {
+        var request = await rollout.RequestReportsAsync(default);
+        await Poll.ValueAsync(
+            () => rollout.ReadReplicasAsync(exceptKey: null, default),
+            reports => reports.Select(each => each.Answers >= request ? each.State : "").SequenceEqual(states));
+    }
+
+    private async Task<IHost> StartAsync(
+        LutraConfigurationOptions? options = null, string? environment = null, Action<IConfigurationBuilder>? add = null)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = environment ?? Environments.Production });
+        (add ?? (each => each.AddLutra(running.Address, prefix, options ?? Options())))(builder.Configuration);
+        builder.Logging.AddConfiguration(builder.Configuration.GetSection("Logging"));
+        builder.Services.AddOptions<Shop>().BindConfiguration("Shop").ValidateDataAnnotations().ValidateOnStart();
+        builder.Services.Configure<Shop>("eu", builder.Configuration.GetSection("Eu"));
+        builder.Services.AddOptions<Unused>().BindConfiguration("Unused").Validate(_ => false);
+        builder.Services.AddHealthChecks().AddLutra(timeout: TimeSpan.FromMinutes(1));
+        hosts.Add(builder.Build());
+        await hosts[^1].StartAsync();
+        return hosts[^1];
+    }
+
+    private sealed class Unused;
+
+    private sealed class Shop
+    {
+        [Range(1, 1000)]
+        public int Max { get; set; } = 1;
+
+        public string? Name { get; set; }
+    }
+}
