@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Lutra.Cli.Commands.Programs.Rollouts;
 using Lutra.Cli.Tests.BadInput;
-using Lutra.Client.Rollouts;
 
 namespace Lutra.Cli.Tests.Rollouts;
 
