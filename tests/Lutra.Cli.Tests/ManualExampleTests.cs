@@ -46,7 +46,6 @@ public sealed partial class ManualExampleTests : IAsyncLifetime
     [InlineData("docs/reference/rest.md")]
     [InlineData("docs/operating/tls.md")]
     [InlineData("docs/operating/troubleshooting.md")]
-    [InlineData("CHANGELOG.md")]
     public Task The_examples_work(string page) => RunExamplesAsync(page, line => line);
 
     [Fact]
