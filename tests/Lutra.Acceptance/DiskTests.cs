@@ -97,7 +97,8 @@ public sealed class DiskTests
             await cluster.Client.PutAsync($"key {number}", $"{number} {value}");
         cluster.Process(0).Kill();
 
-        var files = Directory.GetFiles(Path.Combine(cluster.Folder, "1"), "*", SearchOption.AllDirectories).Where(path => new FileInfo(path).Length > 0);
+        var files = Directory.GetFiles(Path.Combine(cluster.Folder, "1"), "*", SearchOption.AllDirectories)
+            .Where(path => new FileInfo(path).Length > 0 && Path.GetFileName(path) != ".gitignore");
         foreach (var path in files.Order(StringComparer.Ordinal))
         {
             foreach (var share in (double[])[0.0, 0.02, 0.5])

@@ -152,7 +152,11 @@ public sealed class DamageTests
     }
 
     private static string[] FilesOf(LinkedCluster cluster, int node) =>
-        [.. Directory.GetFiles(cluster.FolderOf(node), "*", SearchOption.AllDirectories).Where(path => new FileInfo(path).Length > 0 && Path.GetFileName(path) != "lock").Order(StringComparer.Ordinal)];
+    [
+        .. Directory.GetFiles(cluster.FolderOf(node), "*", SearchOption.AllDirectories)
+            .Where(path => new FileInfo(path).Length > 0 && Path.GetFileName(path) is not ("lock" or ".gitignore"))
+            .Order(StringComparer.Ordinal),
+    ];
 
     // First the start of the file and the end of its data, then random places.
     private static int PlaceOf(byte[] whole, int at, Random random)

@@ -69,7 +69,7 @@ internal sealed class Authorities(string folder, DateTimeOffset now)
     {
         if (File.Exists(CertificateOf(name)))
             return Read(name);
-        GitIgnore.Add(folder);
+        GitIgnore.AddCredentials(folder);
         var made = CertificateAuthority.Create(name == PeerCa ? PeerTitle : ClientTitle, now, CaValidity);
         OutputFile.WriteText(KeyOf(name), made.KeyPem, isSecret: true);
         OutputFile.WriteText(CertificateOf(name), made.CertificatePem, isSecret: false);

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Lutra.Cli.Commands.Dev.Network;
 using Lutra.Client;
-using Lutra.Storage.Files;
+using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Commands.Dev;
 
@@ -39,7 +39,7 @@ internal sealed class DevCluster : IAsyncDisposable
     public static async Task<DevCluster> StartAsync(string folder, int? count, string[] allowedHosts)
     {
         folder = Path.GetFullPath(folder);
-        OsFolders.Create(folder);
+        GitIgnore.CreateDataFolder(folder, "/node*.log");
         var cluster = new DevCluster(folder, DevPlan.Open(folder, count), allowedHosts);
         try
         {

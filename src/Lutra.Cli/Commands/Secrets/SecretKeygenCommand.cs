@@ -23,12 +23,14 @@ internal sealed class SecretKeygenCommand : SecretCommand
         if (Array.Find([privateFile, publicFile], Path.Exists) is { } existing)
             throw Usage($"{FileNames.Show(existing)} already exists, and secrets may depend on it. Choose another name.");
 
+        // The pattern also covers the copies that a rotation makes.
+        GitIgnore.Add(Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(privateFile))!).FullName, "*.key");
         using var key = RSA.Create(KeyBits);
         var heading = $"Key id: {SecretKeyFile.IdOf(key)}\n";
         OutputFile.WriteText(privateFile, $"{heading}{key.ExportPkcs8PrivateKeyPem()}\n", isSecret: true);
         OutputFile.WriteText(publicFile, $"{heading}{key.ExportSubjectPublicKeyInfoPem()}\n", isSecret: false);
         Console.Out.WriteLine($"{FileNames.Show(publicFile)} encrypts, and can be shared.");
-        Console.Out.WriteLine($"{FileNames.Show(privateFile)} decrypts. Back it up, and keep it out of git and out of the store.");
+        Console.Out.WriteLine($"{FileNames.Show(privateFile)} decrypts. Git ignores it, so back it up elsewhere, but not in the store.");
         return Task.CompletedTask;
     }
 }

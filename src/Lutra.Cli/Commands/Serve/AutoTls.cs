@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Lutra.Abstractions;
+using Lutra.Cli.Output;
 using Lutra.Storage.Files;
 using Lutra.Tls;
 
@@ -23,7 +24,7 @@ internal sealed record AutoTls(string File, string Address, int ValidityYears)
     {
         if (IsStillValid(now))
             return;
-        OsFolders.Create(Path.GetDirectoryName(Path.GetFullPath(File))!);
+        GitIgnore.CreateDataFolder(Path.GetDirectoryName(Path.GetFullPath(File))!, "/auto-tls-*.pem");
         var validity = TimeSpan.FromDays(365 * ValidityYears);
         using var authority = CertificateAuthority.Create(CertificateInUse.GeneratedCaName, now, validity);
         var (certificate, key) = authority.Issue("lutra", Hosts(), isServer: true, isClient: true, now, validity);

@@ -54,6 +54,9 @@ internal static class NodeProcess
                 signalled.TrySetResult();
         });
 
+        if (hasPrompt)
+            GitIgnore.CreateDataFolder(options.Node.Directory, $"/{Path.GetFileName(NodePrompt.LogPath(options))}");
+
         // Disposed last, so that messages of the shutdown are still written.
         using var logging = options.Log.Open(options.Node.Mode, hasPrompt ? NodePrompt.LogPath(options) : null);
         var sink = logging.CreateLogger("Lutra.Node");

@@ -74,7 +74,7 @@ internal static class NewFolder
             return;
         foreach (var folder in Folders)
         {
-            if (files.List(folder).FirstOrDefault(name => folder.Length > 0 || name != IdentityFile.LockPath) is { } stranger)
+            if (files.List(folder).FirstOrDefault(name => folder.Length > 0 || !IsBookkeeping(name)) is { } stranger)
             {
                 throw new LutraException(
                     LutraError.InvalidArgument,
@@ -83,9 +83,14 @@ internal static class NewFolder
         }
     }
 
+    private static bool IsBookkeeping(string name) =>
+        name is IdentityFile.LockPath or IdentityFile.UnfinishedRestorePath or OsFolders.GitIgnore;
+
     private static void MarkUnfinished(IFiles files)
     {
         RequireFree(files);
+        if (files is OsFiles)
+            OsFolders.KeepOutOfGit(files.Location);
         if (!files.Exists(IdentityFile.UnfinishedRestorePath))
             files.Create(IdentityFile.UnfinishedRestorePath).Dispose();
         files.SyncDirectory("");
@@ -98,7 +103,7 @@ internal static class NewFolder
         {
             foreach (var name in files.List(folder))
             {
-                if (folder.Length > 0 || name is not (IdentityFile.LockPath or IdentityFile.UnfinishedRestorePath))
+                if (folder.Length > 0 || !IsBookkeeping(name))
                     files.Delete(folder.Length > 0 ? $"{folder}/{name}" : name);
             }
         }
