@@ -8,6 +8,8 @@ namespace Lutra.Cli.Client;
 /// <summary>The user of a command: <c>--user</c>, a source of tokens, or their variables. Prompts for a missing password.</summary>
 internal sealed class ClientUserFlag
 {
+    public const string UserVariable = "LUTRA_USER";
+
     private readonly Option<string?> user = new("--user")
     {
         Description = "The user, if authentication is on. Prompts for a missing password [LUTRA_USER]",
@@ -72,7 +74,7 @@ internal sealed class ClientUserFlag
     {
         var (file, command) = (parsed.GetValue(tokenFile), parsed.GetValue(tokenCommand));
         if (login is null && file is null && command is null)
-            (login, file, command) = (Variable("LUTRA_USER"), Variable("LUTRA_TOKEN_FILE"), Variable(TokenProcess.Variable));
+            (login, file, command) = (Variable(UserVariable), Variable("LUTRA_TOKEN_FILE"), Variable(TokenProcess.Variable));
         if (new[] { login, file, command }.Count(given => given is not null) > 1)
         {
             throw new LutraException(

@@ -32,6 +32,34 @@ public sealed class SecretTests(JobNode node) : IClassFixture<JobNode>, IDisposa
         Assert.DoesNotContain("hunter2", wrapper.Output, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("", "none")]
+    [InlineData("--pass-user", "ann:hunter2")]
+    public async Task A_program_gets_the_login_of_run_only_on_request(string option, string expected)
+    {
+        await node.Client.PutAsync("login/a", "1");
+        var line = $"env LUTRA_USER=ann:hunter2 lutra run --prefix login/ {option} -- sh -c 'echo user=${{LUTRA_USER-none}}'";
+        Assert.Contains($"user={expected}", await site.RunAsync(line), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Git_takes_neither_a_private_key_nor_a_data_directory()
+    {
+        Tools.Require("git");
+        await site.RunAsync("git init -q");
+        await site.RunAsync("lutra secret keygen shop");
+        await site.RunAsync("lutra cert init --dir .");
+        await site.RunAsync("lutra snapshot save /dev/stdout >.git/saved");
+        await site.RunAsync("lutra snapshot restore .git/saved --dir restored");
+        foreach (var options in (string[])["", "--auto-tls --dir secured"])
+            await site.RunAsync($"sh -c 'echo put a b | lutra serve --port {LoopbackPorts.Next()} {options} --interactive'");
+        await site.RunAsync("git add .");
+
+        var added = await site.RunAsync("git ls-files");
+        Assert.Contains("shop.pub", added, StringComparison.Ordinal);
+        Assert.DoesNotMatch(@"\.key|lutra-data|restored|secured", added);
+    }
+
     [Fact]
     public async Task Get_decrypts_only_with_its_flag()
     {

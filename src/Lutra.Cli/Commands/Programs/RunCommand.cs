@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Lutra.Cli.Client;
 using Lutra.Cli.Commands.Programs.Rollouts;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
@@ -23,6 +24,11 @@ internal sealed class RunCommand : JobCommand
         HelpName = "FILE",
     };
 
+    private readonly Option<bool> passUser = new("--pass-user")
+    {
+        Description = $"Let the program inherit {ClientUserFlag.UserVariable}, with its password",
+    };
+
     private readonly RolloutFlags rollout = new();
 
     private RunCommand()
@@ -30,6 +36,7 @@ internal sealed class RunCommand : JobCommand
     {
         Add(Words);
         settings.AddTo(this);
+        Add(passUser);
         Add(fallbackFile);
         Add(restart);
         rollout.AddTo(this);
@@ -42,6 +49,9 @@ internal sealed class RunCommand : JobCommand
     protected override Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
+        // The client has read it.
+        if (!parsed.GetValue(passUser))
+            Environment.SetEnvironmentVariable(ClientUserFlag.UserVariable, null);
         var environment = settings.Of(client, parsed);
         var graceTime = parsed.GetValue(grace) ?? JobOptions.DefaultGrace;
         if (graceTime < TimeSpan.Zero)
