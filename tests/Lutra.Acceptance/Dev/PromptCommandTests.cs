@@ -11,6 +11,12 @@ public sealed class PromptCommandTests
             put shop/colour green
             put shop/session open --ttl 10m
             del --prefix shop/
+            del shop/colour --dry-run
+            del shop/colour --dryrun
+            del shop/colour -y --help
+            exists --all
+            put '--prefix' --verbose
+            del '--prefix'
             get --prefix shop/
             history shop/colour
             txn --if 'exists shop/colour' --then 'put done yes'
@@ -21,13 +27,14 @@ public sealed class PromptCommandTests
             begin
             undo 2 --yes
             discard
-            lutra del --prefix shop/ --yes
+            del --prefix shop/ --yes
             """);
 
         string[] expected =
         [
-            "To use it as an option, type: lutra del --prefix shop/\n(integer) 0\n", "shop/session\topen", "\tshop/colour\tgreen",
-            "\"revision\":4", $"terminal:\n  lutra --endpoints http://{cluster.Address(0)} lock 'front door' -- sleep 600\n",
+            "Confirm with --yes", "shop/session\topen", "\tshop/colour\tgreen",
+            "\"revision\":6", $"terminal:\n  lutra --endpoints http://{cluster.Address(0)} lock 'front door' -- sleep 600\n",
+            "Would delete 1 key", "no option --dryrun", "Usage: exists", "(integer) 1",
             "The lock door is free.", "cannot read standard input", "cannot be part of a transaction",
         ];
         Assert.All(expected, text => Assert.True(said.Contains(text, StringComparison.Ordinal), $"{text} is missing in: {said}"));

@@ -7,7 +7,7 @@ namespace Lutra.Cli.Commands.Shell;
 
 /// <summary>
 /// Finds and runs the commands of the shell, and reports their errors. The shell's own verbs come first, because scripts rely on what they
-/// do and print. Other lines go to the commands of the command line.
+/// do and print. Lines with an option, and all others, go to the commands of the command line.
 /// </summary>
 internal sealed class Interpreter
 {
@@ -78,10 +78,9 @@ internal sealed class Interpreter
                 return ExitCode.Ok;
             if (commands is not null && words is ["lutra", _, ..])
                 return await RunCommandAsync(words[1..], cancellationToken);
-            if (byName.TryGetValue(words[0], out var verb) && !IsForCommand(words)
+            if (byName.TryGetValue(words[0], out var verb) && !HasOption(verb, words, line)
                 && verb.RunAsync(shell, words[1..], cancellationToken) is { } running)
             {
-                NoteOptionTakenForText(words);
                 return await running;
             }
 
@@ -108,17 +107,23 @@ internal sealed class Interpreter
         }
     }
 
-    // These two verbs would take an option for a server or a compare, and fail.
-    private bool IsForCommand(List<string> words) =>
-        commands is not null && words is [var name, ['-', ..], ..] && name.ToLowerInvariant() is "status" or "txn";
-
-    private void NoteOptionTakenForText(List<string> words)
+    /// <summary>Whether the verb would take an option for a key, a server or a compare. A word in quotes is never an option.</summary>
+    private bool HasOption(Verb verb, List<string> words, string line)
     {
-        if (commands?.FindOption(words) is not { } option)
-            return;
-        var line = ProgramCommands.LineOf([commands.Find(words[0])!.Name, .. words[1..]]);
-        shell.Output.WriteError(
-            $"Note: {ResultWriter.Text(option)} is taken for a key or value here. To use it as an option, type: {line}");
+        if (!verb.TakesKeys)
+            return commands is not null && verb.Names[0] is "status" or "txn" && words is [_, ['-', ..], ..];
+        var word = WordSplitter.Next(line, 0);
+        for (var at = 1; at < words.Count; at++)
+        {
+            word = WordSplitter.Next(line, word!.Value.End);
+
+            // A value may look like the option of another program.
+            var isValue = verb.Names[0] == "put" && at == 2 && commands?.HasOption(words[0], words[at]) is not true;
+            if (word is { Quote: '\0' } && !isValue && (words[at] == "--" || UnknownOptions.IsOption(words[at])))
+                return true;
+        }
+
+        return false;
     }
 
     private Task<ExitCode> RunCommandAsync(List<string> words, CancellationToken cancellationToken) => shell.Queued is null

@@ -16,10 +16,7 @@ internal sealed record ProgramCommands(Func<Command> Root, Func<string[], LutraC
     public Command? Find(string name) =>
         All.FirstOrDefault(command => command.Aliases.Prepend(command.Name).Contains(name, StringComparer.OrdinalIgnoreCase));
 
-    /// <summary>The first argument of a line that the command of this name would take for an option, or null.</summary>
-    public string? FindOption(IReadOnlyList<string> words) => words.Skip(1).FirstOrDefault(word =>
-        word.StartsWith("--", StringComparison.Ordinal) && Find(words[0]) is { } command
-        && (word == "--help" || command.FindOption(word.Split('=')[0]) is not null));
+    public bool HasOption(string command, string word) => word == "--help" || Find(command)?.FindOption(word.Split('=')[0]) is not null;
 
     /// <summary>The words as a command for the user to type.</summary>
     public static string LineOf(IEnumerable<string> words) => string.Join(' ', words.Select(ShellWord.QuoteIfNeeded).Prepend("lutra"));
