@@ -51,11 +51,8 @@ public static partial class LutraClientExtensions
     /// <exception cref="ArgumentException">The prefix is empty, which would delete the whole store.</exception>
     /// <inheritdoc cref="ILutraClient.PutAsync" path="/exception"/>
     public static async ValueTask<long> DeletePrefixAsync(
-        this ILutraClient client, string prefix, CancellationToken cancellationToken = default)
-    {
-        ArgumentException.ThrowIfNullOrEmpty(prefix);
-        return (await client.DeleteAsync(Do.DeletePrefix(prefix), default, cancellationToken).ConfigureAwait(false)).Deleted;
-    }
+        this ILutraClient client, string prefix, CancellationToken cancellationToken = default) =>
+        (await client.DeleteAsync(Do.DeletePrefix(prefix), default, cancellationToken).ConfigureAwait(false)).Deleted;
 
     /// <param name="timeToLive">Rounded up to whole seconds. The servers raise it to at least the time of an election.</param>
     /// <inheritdoc cref="ILutraClient.GrantLeaseAsync"/>

@@ -237,8 +237,8 @@ internal static class CommandLine
             return [fault];
         if (UnknownOptions.FindFlag(args, parsed) is { } flag)
             return [new($"{flag}: this option must be true or false.", IsSure: true)];
-        if (UnknownOptions.FindBeforeDryRun(args, parsed) is { } empty)
-            return [new($"{Shown(empty)} needs a value, but is followed by --dry-run.", IsSure: true)];
+        if (UnknownOptions.FindWithoutValue(args, parsed) is var (empty, next))
+            return [new($"{empty} needs a value, but is followed by {next}.", IsSure: true)];
 
         // An unknown option takes the place of an argument, and the parser then blames a later word.
         var command = parsed.CommandResult.Command;

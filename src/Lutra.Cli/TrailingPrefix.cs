@@ -9,6 +9,10 @@ internal static class TrailingPrefix
 
     public static string[] Move(string[] args, Func<string[], ParseResult> parse)
     {
+        // Without a key, watch would take the first word of its command for one.
+        if (args[0] == "watch" && args.TakeWhile(word => word != "--").Contains("--all"))
+            return ["watch", "", .. args[1..]];
+
         // The --prefix of watch is a switch, which the parser does not let have a prefix after "=".
         var joined = Array.FindIndex(args, word => word == "--" || word.StartsWith(Name + "=", StringComparison.Ordinal));
         if (args[0] == "watch" && joined > 0 && args[joined].Split('=', 2) is [_, [_, ..] value] && !bool.TryParse(value, out _))

@@ -10,8 +10,6 @@ namespace Lutra.Cli;
 /// </summary>
 internal static class UnknownOptions
 {
-    private const string DryRun = "--dry-run";
-
     /// <summary>
     /// Finds a switch with a value other than true or false, which the parser would accept. Returns null if there is none.
     /// </summary>
@@ -23,12 +21,19 @@ internal static class UnknownOptions
             word.AsSpan().IndexOfAny('=', ':') is > 0 and var end && flags.Contains(word[..end]) && !bool.TryParse(word.AsSpan(end + 1), out _));
     }
 
-    /// <summary>Finds an option that took <c>--dry-run</c> for its value, as it does after an empty shell variable.</summary>
-    public static string? FindBeforeDryRun(string[] args, ParseResult parsed) =>
-        Array.FindIndex(args, word => word is DryRun or "--") is > 0 and var at && args[at] == DryRun
-        && parsed.CommandResult.Command.FindOption(DryRun) is { } option && parsed.GetResult(option) is null or { Implicit: true }
-            ? args[at - 1]
-            : null;
+    /// <summary>Finds an option that took the next option for its value, as it does after an empty shell variable.</summary>
+    public static (string Option, string Next)? FindWithoutValue(string[] args, ParseResult parsed)
+    {
+        var (command, words) = (parsed.CommandResult.Command, args.TakeWhile(word => word != "--").ToArray());
+        foreach (var (word, next) in words.Zip(words.Skip(1).Select(next => next.Split('=')[0])))
+        {
+            var isOption = next == "--help" || command.FindOption(next) is not null;
+            if (isOption && command.FindOption(word) is { Arity.MinimumNumberOfValues: > 0 })
+                return (word, next);
+        }
+
+        return null;
+    }
 
     /// <summary>Returns the first unknown option, or null.</summary>
     public static string? Find(ParseResult parsed)

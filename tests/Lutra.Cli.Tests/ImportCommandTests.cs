@@ -1,53 +1,137 @@
 using Lutra.Cli.Tests.BadInput;
+using Lutra.Cli.Tests.Revisions;
+using Lutra.Cli.Tests.Secrets;
 
 namespace Lutra.Cli.Tests;
 
-public sealed class ImportCommandTests : IDisposable
+public sealed class ImportCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>, IAsyncLifetime
 {
-    private readonly string file = Path.GetTempFileName();
+    private const string Entry = """{"key":"a","value":"b"}""";
 
-    public void Dispose() => File.Delete(file);
+    private readonly string file = Path.GetTempFileName();
+    private ServedNode served = null!;
+
+    private LutraNode Node => served.Node;
+
+    public async ValueTask InitializeAsync() => served = await ServedNode.StartAsync();
+
+    public ValueTask DisposeAsync()
+    {
+        File.Delete(file);
+        return served.DisposeAsync();
+    }
 
     [Fact]
-    public async Task An_incomplete_import_says_so_and_how_to_continue()
+    public async Task An_incomplete_or_invalid_file_imports_nothing()
     {
-        const string Page = """{"header":{},"kvs":[{"key":"YQ==","value":"Yg=="}],"more":true}""", Entry = """{"key":"a","value":"b"}""";
-        await using var node = await ServedNode.StartAsync();
-
-        Assert.Contains("partial result", await ImportAsync(Page), StringComparison.Ordinal);
-        Assert.Contains("partial result", await ImportAsync($$"""{"more":true,"keys":[{{Entry}}]}"""), StringComparison.Ordinal);
-        Assert.Contains("--keys-only", await ImportAsync("""{"kvs":[{"key":"YQ=="}]}"""), StringComparison.Ordinal);
-        Assert.Equal("1 key.", await ImportAsync(Page + """{"header":{}}"""));
-        Assert.EndsWith("continue with --from-line 2.", await ImportAsync($"{Entry}\n7"), StringComparison.Ordinal);
-        Assert.EndsWith("import the file again.", await ImportAsync($"[{Entry},\n7]"), StringComparison.Ordinal);
-
-        async Task<string> ImportAsync(string text)
-        {
-            await File.WriteAllTextAsync(file, text);
-            return (await CommandRun.OfAsync(["import", file, "--endpoints", node.Address, "--timeout", "60"])).Errors.Trim();
-        }
+        const string Page = """{"header":{},"kvs":[{"key":"YQ==","value":"Yg=="}],"more":true}""";
+        (string Text, string Reason)[] cases =
+        [
+            (Page, "partial result"), ($$"""{"more":true,"keys":[{{Entry}}]}""", "partial result"),
+            ("""{"kvs":[{"key":"YQ=="}]}""", "--keys-only"), ($"{Entry}\n{Entry}\n7", "Line 3"),
+            ("""{"key":"a","value":"b","ttl":"soon"}""", "not a whole number"),
+        ];
+        foreach (var (text, reason) in cases)
+            Assert.Contains(reason, await ImportAsync(2, text), StringComparison.Ordinal);
+        Assert.Equal("", await ContentAsync());
+        Assert.Equal("1 key.", await ImportAsync(0, Page + """{"header":{}}"""));
     }
 
     [Theory]
-    [InlineData("", "new", false, "3 keys; 1 detached from a lease.")]
-    [InlineData("--only-missing", "old", true, "1 key, not counting 2 that exist.")]
-    [InlineData("--dry-run", "old", true, "Would write 3 keys, of which 2 exist; 1 detached from a lease.")]
-    [InlineData("--dry-run --only-missing", "old", true, "Would write 1 key, not counting 2 that exist.")]
-    public async Task An_import_says_what_it_does_to_existing_keys(string options, string value, bool keepsLease, string summary)
+    [InlineData("", 4, "plain=old", "add --only-missing.")]
+    [InlineData("--overwrite", 0, "deleted=new plain=new", "2 keys, replacing 1, not counting 2 that exist.")]
+    [InlineData("--only-missing", 0, "deleted=new plain=old", "1 key, not counting 3 that exist.")]
+    [InlineData("--dry-run", 4, "plain=old", "add --only-missing.")]
+    [InlineData("--dry-run --overwrite", 0, "plain=old", "Would write 2 keys, replacing 1, not counting 2 that exist.")]
+    public async Task A_value_is_replaced_only_on_request_and_never_under_a_lease(string options, int exit, string content, string summary)
     {
-        await using var node = await ServedNode.StartAsync();
-        await node.Node.PutAsync("plain", "old");
-        await node.Node.PutExpiringAsync("lock", "old", TimeSpan.FromHours(1));
-        string[] keys = ["plain", "lock", "deleted"];
-        await File.WriteAllLinesAsync(file, keys.Select(key => $$"""{"key":"{{key}}","value":"new"}"""));
+        await Node.PutAsync("plain", "old");
+        await Node.PutAsync("same", "new");
+        var session = await Node.PutExpiringAsync("session", "old", TimeSpan.FromHours(1));
 
+        var said = await ImportAsync(exit, Lines("plain=new", "same=new", "session=new", "deleted=new"), options);
+
+        Assert.EndsWith(summary, said, StringComparison.Ordinal);
+        Assert.Equal($"{content} same=new session=old", await ContentAsync());
+        Assert.Equal(session.Lease, (await Node.GetAsync("session"))!.Lease);
+    }
+
+    [Fact]
+    public async Task Whatever_a_store_holds_is_imported_into_an_empty_one_also_after_an_interruption()
+    {
+        string[] pairs =
+        [
+            "a/LOG_LEVEL=1", "a/List/0=x", $"a/P={keys.Encrypt("1")}", "a/List/1=y", "a/log-level=2", "a/Q=lutra:jwe:cut",
+            $"a/R={keys.Encrypt("2", "new.pub")}",
+        ];
+        await ImportAsync(0, Lines(pairs[..3]));
+        await ImportAsync(0, Lines(pairs));
+        Assert.Equal("0 keys, not counting 7 that exist.", await ImportAsync(0, Lines(pairs)));
+    }
+
+    [Fact]
+    public async Task Of_a_key_that_a_file_has_twice_the_last_value_counts()
+    {
+        await ImportAsync(0, Lines("a=1", "a=2"));
+        Assert.Equal("a=2", await ContentAsync());
+    }
+
+    [Fact]
+    public async Task The_largest_value_is_imported()
+    {
+        var key = new string('k', 1000);
+        await ImportAsync(0, Lines($"{key}={new string('v', LutraLimits.RequestSizeBytesMax - 1100)}"));
+        Assert.True(await Node.ExistsAsync(key));
+    }
+
+    [Fact]
+    public async Task An_export_keeps_expiries_leaves_out_locks_and_equals_that_of_the_backup()
+    {
+        await using var source = await BackedUpNode.StartAsync();
+        await using var held = await source.Node.Locks.AcquireAsync("deploy");
+        await source.Node.PutExpiringAsync("session", "ann", TimeSpan.FromHours(1));
+        await source.Node.PutAsync("seen/3f2a9c1b0d4e5", "");
+        await source.CompactAsync();
+        Assert.Equal(0, (await CommandRun.OfAsync(["backup", "export", source.Backup, file])).Exit);
+        var ofBackup = await File.ReadAllTextAsync(file);
+
+        Assert.Contains("without 1 key of a lock", (await source.RunAsync(0, "export", file)).Errors, StringComparison.Ordinal);
+        Assert.Equal(ofBackup, await File.ReadAllTextAsync(file));
+        await ImportAsync(0, ofBackup);
+        Assert.Equal("other= seen/3f2a9c1b0d4e5= session=ann", await ContentAsync());
+        Assert.Equal(3600, (await Node.LeaseAsync((await Node.GetAsync("session"))!.Lease)).GrantedTtlSeconds);
+    }
+
+    [Fact]
+    public async Task The_locks_in_files_of_earlier_releases_and_of_etcd_are_not_revived()
+    {
+        string[] locks = ["deploy/3f2a9c1b0d4e5=web1:4711", "deploy.cooldown=web1:4711", "e/694d77aa9e38260f=", "lead/3f2a9c1b0d4e5=web1"];
+        string[] data = ["c/3f2a9c1b0d4e=running", "ff0000=", "own.cooldown=30s", "t/1700000000000=", "u/694d77aa9e38260f=ann"];
+        Assert.Contains("and 3 more", await ImportAsync(0, Lines([.. locks, .. data])), StringComparison.Ordinal);
+        await ImportAsync(0, """{"kvs":[{"key":"eC9h","value":"Yg==","lease":10},{"key":"eQ==","value":"Yg==","lease":"11"}]}""");
+        Assert.Equal(string.Join(' ', data), await ContentAsync());
+    }
+
+    [Fact]
+    public async Task A_state_machine_is_left_out_and_the_exit_code_says_so()
+    {
+        var said = await ImportAsync(4, Lines("app/log/tail=", $"seats/log/head={Guid.Empty:N}-1", "seats/log/tail="));
+        Assert.Contains("'seats/'", said, StringComparison.Ordinal);
+        Assert.Equal("app/log/tail=", await ContentAsync());
+    }
+
+    private static string Lines(params string[] pairs) =>
+        string.Join('\n', pairs.Select(pair => pair.Split('=', 2)).Select(pair => $$"""{"key":"{{pair[0]}}","value":"{{pair[1]}}"}"""));
+
+    private async Task<string> ContentAsync() =>
+        string.Join(' ', await Node.ListAsync("").Select(key => $"{key.KeyText()}={key.Text()}").ToListAsync());
+
+    private async Task<string> ImportAsync(int exit, string text, string options = "")
+    {
+        await File.WriteAllTextAsync(file, text);
         string[] flags = options.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        var errors = (await CommandRun.OfAsync(["import", file, .. flags, "--endpoints", node.Address, "--timeout", "60"])).Errors.Trim();
-        Assert.EndsWith(summary, errors, StringComparison.Ordinal);
-        Assert.Equal(
-            !flags.Contains("--only-missing"), errors.StartsWith("Warning: some of these keys have a lease", StringComparison.Ordinal));
-        Assert.Equal(value, (await node.Node.GetAsync("plain"))!.Text());
-        Assert.Equal(keepsLease, (await node.Node.GetAsync("lock"))!.Lease != 0);
-        Assert.Equal(flags.Contains("--dry-run") ? null : "new", (await node.Node.GetAsync("deleted"))?.Text());
+        var run = await CommandRun.OfAsync(["import", file, .. flags, "--endpoints", served.Address, "--timeout", "60"]);
+        Assert.True(exit == run.Exit, run.ToString());
+        return run.Errors.Trim();
     }
 }

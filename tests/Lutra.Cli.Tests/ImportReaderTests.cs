@@ -1,7 +1,7 @@
 using System.IO.Compression;
 using System.Text;
-using Lutra.Cli.Commands.Transfer;
 using Lutra.Cli.Input;
+using Lutra.Server.Copies;
 
 namespace Lutra.Cli.Tests;
 
@@ -60,6 +60,21 @@ public sealed class ImportReaderTests
         Assert.Equal(expected, await ReadAsync(packed.ToArray()));
     }
 
+    [Theory]
+    [InlineData("""{"key":"a","value":"b"}""", true)]
+    [InlineData("""[{"key":"a","value":"b"}]""", true)]
+    [InlineData("{\"key\":\"a\",\"value\":\"b\",\"note\":1}\n{\"key\":", true)]
+    [InlineData("""{"header":{"cluster_id":1,"revision":2},"kvs":[{"key":"YQ""", true)]
+    [InlineData("""{"header":{"cluster_id":1}}""", true)]
+    [InlineData("""{"revision":5,"count":1,"more":false,"keys":[{"key":"a"}]}""", true)]
+    [InlineData("{\n\"key\": \"a\", \"value\": \"b\"}", false)]
+    [InlineData("""{"key":"a","value":"b","Mail":{}}""", false)]
+    [InlineData("""{"keys":[{"key":"a","value":"b"}]}""", false)]
+    [InlineData("""{"header":{"title":"a"},"kvs":["b"]}""", false)]
+    [InlineData("// a\n{}", false)]
+    public void An_export_is_told_from_a_settings_file_with_the_same_names(string text, bool isExport) =>
+        Assert.Equal(isExport, ExportFormats.IsExport(Encoding.UTF8.GetBytes(text)));
+
     [Fact]
     public async Task Input_of_any_size_is_read_in_pieces()
     {
@@ -68,7 +83,7 @@ public sealed class ImportReaderTests
         await reader.SkipToAsync(101, TestContext.Current.CancellationToken);
         for (var number = 100; number < 5000; number++)
         {
-            var found = (await reader.ReadAsync(TestContext.Current.CancellationToken))!.Value;
+            var found = (await reader.ReadAsync(TestContext.Current.CancellationToken))!;
             Assert.Equal((number + 1, number), (found.Line, found.Put.Value.Length));
         }
 

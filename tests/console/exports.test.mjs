@@ -1,20 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decode, encode } from '../../src/Lutra.Server/WebConsole/Files/bytes.js';
-import {
-  batchesOf, commonFolder, parseExportedDocument, parseLines, planImport, toLine,
-} from '../../src/Lutra.Server/WebConsole/Files/exports.js';
+import { batchesOf, commonFolder, parseExportedDocument, piecesOf, planImport } from '../../src/Lutra.Server/WebConsole/Files/exports.js';
 
 const pair = (key, value = '') => ({ key: encode(key), value: encode(value) });
 
-test('lines keep any bytes', () => {
-  const pairs = [pair('a', '\ufeffx\r\n\0'), pair('empty'), { key: Uint8Array.of(255), value: Uint8Array.of(0, 200) }];
-  assert.deepEqual(parseLines(pairs.map(toLine).join('')), pairs);
-});
-
-test('a damaged line refuses the file, and a document is not taken for lines', () => {
-  assert.throws(() => parseLines(`${toLine(pair('a'))}\n{"key":"b"}`), /Line 3/);
-  assert.equal(parseLines('{\n"key": "a", "value": "b"}'), null);
+test('the pieces of a file end with a line, or at least with a letter, and know their line', () => {
+  const cut = text => [...piecesOf(encode(text), 5)].map(({ piece, line }) => `${line}:${decode(piece)}`);
+  assert.deepEqual(cut('a\nb\ncc\nd'), ['1:a\nb\n', '3:cc\nd']);
+  assert.deepEqual(cut('abcdü'), ['1:abcd', '1:ü']);
+  assert.deepEqual(cut(''), ['1:']);
 });
 
 test('an exported document has the keys that the node would read', () => {
@@ -31,6 +26,7 @@ test('the common folder ends with a separator', () => {
 test('a plan skips equal values, guards each write, and spares leased keys', () => {
   const stored = ['same', 'old', 'extra', 'leased'].map((key, at) => ({ ...pair(key), revision: at + 1, isLeased: key === 'leased' }));
   const { puts, deletions } = planImport(stored, [pair('same'), pair('old'), pair('old', 'x'), pair('new')]);
+  assert.deepEqual(planImport(stored, [pair('leased', 'x')]).puts, []);
   const names = writes => writes.map(each => `${decode(each.key)}@${each.revision}`);
   assert.deepEqual([names(puts), names(deletions)], [['old@2', 'new@0'], ['extra@3']]);
 });

@@ -5,7 +5,7 @@ import { shortcutOf } from '../../src/Lutra.Server/WebConsole/Files/data.js';
 import { abridge, describeChanges } from '../../src/Lutra.Server/WebConsole/Files/difference.js';
 import { setText } from '../../src/Lutra.Server/WebConsole/Files/field.js';
 import { indentJson, jsonFault, layOutLike } from '../../src/Lutra.Server/WebConsole/Files/json.js';
-import { faultOf, languageOf, syntaxNotes } from '../../src/Lutra.Server/WebConsole/Files/syntax.js';
+import { faultOf, languageOf } from '../../src/Lutra.Server/WebConsole/Files/syntax.js';
 
 const documents = [
   '{"id":12345678901234567890,"rate":1.10,"host":"blue","tags":[],"text":"a, \\"b\\": {\\u00e9}"}',
@@ -48,13 +48,6 @@ test('JSON may have the comments and trailing commas of a settings file', async 
   assert.match(await faultOf('json', text.replace('2', 'two')), /^Line 3/);
 });
 
-test('a save gets a note if it breaks JSON, or makes strict JSON depend on a lenient reader', async () => {
-  const noteOf = async (before, after) => (await syntaxNotes([{ key: encode('a'), before: encode(before), after: encode(after) }])).join();
-  assert.equal(await noteOf('[1,]', '[2,]'), '');
-  assert.match(await noteOf('[1,]', '[2'), /not valid JSON/);
-  assert.match(await noteOf('[1]', '[1,]'), /was strict JSON/);
-});
-
 test('shortcuts follow the letters of a Latin keyboard, and the positions of another', () => {
   assert.equal(shortcutOf({ ctrlKey: true, key: 'ы', code: 'KeyS' }), 's');
   assert.equal(shortcutOf({ metaKey: true, key: 'O', code: 'KeyS' }), 'o');
@@ -65,7 +58,7 @@ test('the language follows from the name, then from the stored value, then from 
   assert.equal(languageOf('a.yml', '{}'), 'yaml');
   assert.equal(languageOf('a', '[1]', 'a: 1\nb: 2'), 'json');
   assert.equal(languageOf('a', '', '# Comment\r\nserver:\r\n  port: [1'), 'yaml');
-  for (const text of ['[section]\na=1', '{{ name }}', 'Note: closed', 'http://a\nhttp://b', '[::1]:80', ''])
+  for (const text of ['[section]\na=1', '{{ name }}', 'Note: closed', 'http://a\nhttp://b', '[::1]:80', '[{Level}] {Message}', ''])
     assert.equal(languageOf('a', text), 'text', text);
 });
 

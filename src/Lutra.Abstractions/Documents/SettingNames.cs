@@ -43,4 +43,10 @@ internal static class SettingNames
         var shown = string.Concat(name.Take(LengthMax).Select(static each => char.IsControl(each) ? '?' : each));
         return name.Length > LengthMax ? $"'{shown}...'" : $"'{shown}'";
     }
+
+    /// <summary>The first of some names for a message, and the number of the others.</summary>
+    public static string QuoteFirst(IReadOnlyList<string> names) => QuoteFirst(names[0], names.Count);
+
+    /// <inheritdoc cref="QuoteFirst(IReadOnlyList{string})"/>
+    public static string QuoteFirst(string first, long count) => Quote(first) + (count > 1 ? $" and {count - 1} more" : "");
 }

@@ -33,17 +33,24 @@ public static class SettingsExtensions
     /// <returns>A revision at which the prefix matches the document.</returns>
     /// <inheritdoc cref="PreviewSettingsAsync" path="/param"/>
     /// <exception cref="LutraException">
-    /// The document is invalid or too large, pruning was asked for with an empty document or prefix, a request failed, or others kept
-    /// changing the prefix (<see cref="LutraError.Overloaded"/>).
+    /// The document is invalid or too large, the review has found <see cref="SettingsMistakes"/>, pruning was asked for with an empty
+    /// document or prefix, a request failed, or others kept changing the prefix (<see cref="LutraError.Overloaded"/>).
     /// </exception>
+    public static ValueTask<Revision> ApplySettingsAsync(
+        this ILutraClient client, string prefix, string json, bool prune = false, CancellationToken cancellationToken = default) =>
+        client.ApplySettingsAsync(prefix, json, SettingsMistakes.None, prune, cancellationToken);
+
+    /// <param name="allow">The kinds of mistakes that are intended.</param>
+    /// <inheritdoc cref="ApplySettingsAsync(ILutraClient, string, string, bool, CancellationToken)"/>
     public static async ValueTask<Revision> ApplySettingsAsync(
-        this ILutraClient client, string prefix, string json, bool prune = false, CancellationToken cancellationToken = default)
+        this ILutraClient client, string prefix, string json, SettingsMistakes allow, bool prune = false,
+        CancellationToken cancellationToken = default)
     {
         var document = Parse(json);
         for (var attempt = 0; attempt < AttemptsMax; attempt++)
         {
             var preview = await SettingsPreview.CreateAsync(client, prefix, document, prune, cancellationToken).ConfigureAwait(false);
-            if (await preview.TryApplyAsync(cancellationToken).ConfigureAwait(false) is { } revision)
+            if (await preview.TryApplyAsync(allow, cancellationToken).ConfigureAwait(false) is { } revision)
                 return revision;
         }
 

@@ -12,6 +12,8 @@ internal sealed class SettingsPlan
     private readonly SortedSet<ReadOnlyMemory<byte>> named = new(StoredSettings.KeyOrder);
     private readonly List<KeyDifference> changes = [];
     private readonly List<KeyValue> kept = [];
+    private readonly List<KeyValue> unchanged = [];
+    private readonly List<ReviewedKey> written = [];
 
     /// <param name="prunes">Also delete the keys that the document lacks, unless they have a lease.</param>
     /// <exception cref="LutraException">The document sets a name twice, or pruning looks like an accident.</exception>
@@ -48,7 +50,11 @@ internal sealed class SettingsPlan
     public IEnumerable<KeyValue> Expiring => stored.AllKeys.Where(each => each.Lease != 0 && named.Contains(each.Key));
 
     /// <summary>How many keys already have the document's value.</summary>
-    public int Unchanged { get; private set; }
+    public int Unchanged => unchanged.Count;
+
+    /// <summary>Whoever writes the plan must first require that this has found no mistake.</summary>
+    public ChangeReview Review =>
+        field ??= new ChangeReview(ChangeSource.Author).Add(ReviewedChange.Of(changes, unchanged, kept) with { Written = written });
 
     /// <summary>Writes the changes as one revision.</summary>
     /// <returns>The prefix after it; null, with nothing written, if a key was changed, created or deleted since it was read.</returns>
@@ -116,7 +122,7 @@ internal sealed class SettingsPlan
                 throw Duplicate(setting, lines[identity]);
 
             // Names may differ only in case where that is usual, as in http_proxy and HTTP_PROXY, or if the store already has both.
-            var isCaseSensitive = document.IsEnvironment || name.EndsWith("_proxy", StringComparison.OrdinalIgnoreCase);
+            var isCaseSensitive = document.IsEnvironment || ChangeReview.HasTwoSpellings(name);
             if (!names.TryAdd(name, (setting.Line, before is null)) && !isCaseSensitive && (before is null || names[name].IsNew))
                 throw Duplicate(setting, names[name].Line);
             PlanPut(setting, before);
@@ -138,8 +144,13 @@ internal sealed class SettingsPlan
         named.Add(key);
         var (value, version) = (Encoding.UTF8.GetBytes(setting.Value), (before?.Version ?? 0) + 1);
         if (before is not null && before.Value.Span.SequenceEqual(value))
-            Unchanged++;
-        else
-            changes.Add(new KeyDifference(before, new KeyValue(key, value, default, default, version, before?.Lease ?? 0)));
+        {
+            unchanged.Add(before);
+            return;
+        }
+
+        var after = new KeyValue(key, value, default, default, version, before?.Lease ?? 0);
+        changes.Add(new KeyDifference(before, after));
+        written.Add(ReviewedKey.Of(after) with { Line = setting.Line });
     }
 }

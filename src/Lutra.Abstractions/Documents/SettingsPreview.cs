@@ -27,11 +27,26 @@ public sealed class SettingsPreview
     /// <summary>The keys of the document that have a lease. They keep it, and so will still expire.</summary>
     public IReadOnlyList<KeyValue> Expiring => [.. plan.Expiring];
 
+    /// <summary>The kinds of mistakes that the review of the changes has found. They stop the write, unless they are allowed.</summary>
+    public SettingsMistakes Mistakes => Review.Found;
+
+    internal ChangeReview Review => plan.Review;
+
     /// <summary>Writes exactly these changes, as one revision. Without changes, it returns <see cref="Revision"/> at once.</summary>
     /// <returns>The revision; null, with nothing written, if a setting under the prefix has changed since the preview.</returns>
-    /// <inheritdoc cref="ILutraClient.PutAsync" path="/exception"/>
-    public async ValueTask<Revision?> TryApplyAsync(CancellationToken cancellationToken = default) =>
-        (await plan.WriteAsync(client, cancellationToken).ConfigureAwait(false))?.Revision;
+    /// <exception cref="LutraException">The changes have <see cref="Mistakes"/> that are not allowed, or the write failed.</exception>
+    public ValueTask<Revision?> TryApplyAsync(CancellationToken cancellationToken = default) =>
+        TryApplyAsync(SettingsMistakes.None, cancellationToken);
+
+    /// <param name="allow">The kinds of mistakes that are intended.</param>
+    /// <inheritdoc cref="TryApplyAsync(CancellationToken)"/>
+    public async ValueTask<Revision?> TryApplyAsync(SettingsMistakes allow, CancellationToken cancellationToken = default)
+    {
+        Review.Require(allow, static kinds => $"pass allow: {string.Join(" | ", $"{kinds}".Split(", ").Select(NameInCode))}");
+        return (await plan.WriteAsync(client, cancellationToken).ConfigureAwait(false))?.Revision;
+
+        static string NameInCode(string kind) => $"{nameof(SettingsMistakes)}.{kind}";
+    }
 
     internal static async Task<SettingsPreview> CreateAsync(
         ILutraClient client, string prefix, SettingsDocument document, bool prunes, CancellationToken cancellationToken)

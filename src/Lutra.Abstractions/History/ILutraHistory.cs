@@ -29,7 +29,8 @@ public interface ILutraHistory
 
     /// <summary>
     /// Puts keys back as they were at a revision, in key order and one transaction for each page. It writes only keys that differ, and
-    /// a concurrent write wins. An interrupted revert resumes by starting again. Requires read and write permission on the range.
+    /// a concurrent write wins. Keys that have a lease, and the entries of locks, are left alone. An interrupted revert resumes by starting
+    /// again. Requires read and write permission on the range.
     /// </summary>
     /// <exception cref="LutraException">The revision is not retained, or the store is unavailable or refuses a write.</exception>
     ValueTask<HistoryPage<KeyRevert>> RevertPageAsync(RevertRequest request, CancellationToken cancellationToken = default) =>

@@ -14,11 +14,18 @@ internal readonly record struct RevertStep(KeyDifference Difference, UndoAction 
         ? left is null && right is null
         : left.Lease == right.Lease && left.Value.Span.SequenceEqual(right.Value.Span);
 
-    /// <summary>Decides a step of a revert. Any later write wins, even one of the same value.</summary>
+    /// <summary>Whether a revert would take a key from the owner of its lease, or revive the entry of a lock.</summary>
+    public static bool IsOwned(KeyDifference difference) =>
+        difference.After is { Lease: not 0 } || KeyClassifier.IsLockEntry(difference.Before);
+
+    /// <summary>
+    /// Decides a step of a revert. Any later write wins, even one of the same value. An owned key counts as changed since, which is an
+    /// action that clients of all releases know.
+    /// </summary>
     /// <param name="now">The key's newest version; null if it does not exist.</param>
     /// <param name="hasLeaseEnded">Whether the earlier version had a lease that has ended.</param>
     public static RevertStep OfRevert(KeyDifference difference, KeyValue? now, bool hasLeaseEnded, bool dropsEndedLeases) =>
-        Decide(difference, now, isUntouched: now?.ModRevision == difference.After?.ModRevision, hasLeaseEnded, dropsEndedLeases);
+        Decide(difference, now, now?.ModRevision == difference.After?.ModRevision && !IsOwned(difference), hasLeaseEnded, dropsEndedLeases);
 
     /// <summary>Decides a step of an undo. Later writes that were undone do not count, so revisions can be undone newest first.</summary>
     /// <inheritdoc cref="OfRevert" path="/param"/>

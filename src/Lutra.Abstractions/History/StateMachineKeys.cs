@@ -4,8 +4,8 @@ using System.Text.RegularExpressions;
 namespace Lutra.Abstractions.History;
 
 /// <summary>
-/// Recognizes the keys of state machines (docs/formats.md) in an undo or a revert. Their revisions are the order of the log, so writing
-/// them back would stop every copy.
+/// Recognizes the keys of state machines (docs/formats.md). Their revisions are the order of the log, so writing them back would stop
+/// every copy.
 /// </summary>
 internal static partial class StateMachineKeys
 {
@@ -30,6 +30,16 @@ internal static partial class StateMachineKeys
     public static bool Contains(KeyValue key) => Name().Match(key.KeyText()) is { Success: true } name
         ? !name.Groups["end"].Success || key.Value.IsEmpty || IsEnd(key)
         : key.Key.Span.EndsWith("/enums"u8) && key.Value.Span.StartsWith("{\"enums\":"u8);
+
+    /// <param name="prefixes">Those of the state machines that earlier keys have shown. It adds the key's own.</param>
+    public static bool IsPart(KeyValue key, ISet<string> prefixes)
+    {
+        if (Name().Match(key.KeyText()) is not { Success: true, Groups: var name })
+            return false;
+        if (!name["end"].Success || IsEnd(key))
+            prefixes.Add(name["prefix"].Value);
+        return prefixes.Contains(name["prefix"].Value);
+    }
 
     /// <summary>Whether the value is that of a log's head or tail.</summary>
     public static bool IsEnd(KeyValue? key) =>

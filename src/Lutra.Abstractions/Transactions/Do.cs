@@ -35,6 +35,9 @@ public static partial class Do
     /// <summary>Deletes a key.</summary>
     public static DeleteOperation Delete(string key) => new(KeyRange.Single(Encoding.UTF8.GetBytes(key)));
 
-    /// <summary>Deletes all keys with a prefix. With an empty one, that is the whole store.</summary>
-    public static DeleteOperation DeletePrefix(string prefix) => new(KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix)));
+    /// <summary>Deletes all keys with a prefix.</summary>
+    /// <exception cref="ArgumentException">The prefix is empty, which would delete the whole store.</exception>
+    public static DeleteOperation DeletePrefix(string prefix) => prefix is ""
+        ? throw new ArgumentException("The prefix is empty. To delete all keys, use new DeleteOperation(KeyRange.All).", nameof(prefix))
+        : new(KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix)));
 }

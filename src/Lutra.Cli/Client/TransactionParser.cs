@@ -1,6 +1,5 @@
 using System.Globalization;
 using Lutra.Cli.Input;
-using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Client;
 
@@ -29,15 +28,20 @@ internal static class TransactionParser
         ["get", var key] => new RangeOperation(Single(key)),
         ["del" or "delete", var key] => new DeleteOperation(Single(key)),
         ["keys", var prefix] => new RangeOperation(KeyRange.Prefix(Bytes(prefix)), KeysOnly: true),
-        ["del-prefix", var prefix] => DeletePrefix(prefix),
+        ["del-prefix", ""] => throw Fault(text, "the prefix is empty. To delete all keys, use del-all"),
+        ["del-prefix", var prefix] => new DeleteOperation(KeyRange.Prefix(Bytes(prefix))),
+        ["del-all"] => new DeleteOperation(KeyRange.All),
         _ => throw Fault(text, "expected an operation such as: put name otter, get name, del name, keys prefix, del-prefix prefix"),
     };
 
-    private static DeleteOperation DeletePrefix(string prefix)
+    /// <summary>Refuses a <c>del-prefix</c> that lacks the slash of a folder, as <c>lutra del</c> does.</summary>
+    public static async Task GuardFoldersAsync(ILutraClient client, TransactionOperation transaction, CancellationToken cancellationToken)
     {
-        if (prefix.Length == 0)
-            ErrorOutput.Note("the prefix of del-prefix is empty, so it deletes all keys.");
-        return new DeleteOperation(KeyRange.Prefix(Bytes(prefix)));
+        foreach (var delete in transaction.Then.Concat(transaction.Else).OfType<DeleteOperation>().Where(each => !each.Range.IsSingleKey))
+        {
+            if (FolderGuard.For(TextFormat.Utf8.GetString(delete.Range.From.Span)) is { } guard)
+                await guard.CheckAsync(client, cancellationToken);
+        }
     }
 
     private static CompareTarget Target(string word, string text) => word switch

@@ -58,12 +58,12 @@ internal static class ChangePreview
             : $"{counts['+']} to create, {counts['~']} to change, {counts['-']} to delete; {unchanged} unchanged.");
     }
 
-    public static JsonObject JsonOf(IEnumerable<KeyDifference> changes, int unchanged, Revision revision, bool isApplied) => new()
+    public static JsonObject JsonOf(IEnumerable<PreviewedChange> changes, int unchanged, Revision revision, bool isApplied) => new()
     {
         ["revision"] = revision.Value,
         ["applied"] = isApplied,
         ["unchanged"] = unchanged,
-        ["changes"] = new JsonArray([.. changes.Select(JsonOf)]),
+        ["changes"] = new JsonArray([.. changes.Select(change => JsonOf(DiffView.Masked(change.Versions!, change.MaskedNames)))]),
     };
 
     private static JsonObject JsonOf(KeyDifference change)

@@ -5,6 +5,7 @@ using Lutra.Abstractions.Documents;
 using Lutra.Abstractions.Values;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
+using Lutra.Server.Copies;
 
 namespace Lutra.Cli.Documents;
 
@@ -23,7 +24,8 @@ internal static class DocumentFile
     public static async Task<SettingsDocument> ReadAsync(string path, DocumentFormat? format, CancellationToken cancellationToken)
     {
         format ??= FormatOfName(path);
-        return Parse(path, await ReadUtf8Async(path, cancellationToken), utf8 => Read(utf8, format));
+        var content = await ReadUtf8Async(path, cancellationToken);
+        return ExportFormats.IsResponse(content) ? throw NoSettings(path) : Parse(path, content, utf8 => Read(utf8, format));
     }
 
     /// <summary>Reads YAML or JSON that does not become keys.</summary>
@@ -104,8 +106,7 @@ internal static class DocumentFile
         ".yaml" or ".yml" => DocumentFormat.Yaml,
         ".env" => DocumentFormat.Env,
         _ when Path.GetFileName(path).StartsWith(".env.", StringComparison.OrdinalIgnoreCase) => DocumentFormat.Env,
-        ".jsonl" => throw new LutraException(
-            LutraError.InvalidArgument, $"{FileNames.Show(path)} seems to be an export. Use: lutra import"),
+        ".jsonl" => throw NoSettings(path),
 
         // Some of these would pass for a .env file, but quote differently.
         ".toml" or ".ini" or ".properties" or ".xml" => throw new LutraException(
@@ -113,6 +114,9 @@ internal static class DocumentFile
             $"{FileNames.Show(path)} is not JSON, YAML or .env. Convert it, or store it as one value: lutra put KEY - < FILE"),
         _ => null,
     };
+
+    private static LutraException NoSettings(string path) =>
+        new(LutraError.InvalidArgument, $"{FileNames.Show(path)} seems to be an export. Use: lutra import");
 
     private static DocumentFormat FormatOfText(string text)
     {

@@ -13,5 +13,5 @@ internal sealed class ShowValuesOption : Option<bool>
         : !Console.IsOutputRedirected && !Console.IsErrorRedirected;
 
     /// <summary>Whoever asks for the values gets them without masks.</summary>
-    public bool Masks(ParseResult parsed) => parsed.GetResult(this) is not { Implicit: false };
+    public bool Masks(ParseResult parsed) => !parsed.GetValue(this);
 }

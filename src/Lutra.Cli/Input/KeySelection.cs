@@ -17,8 +17,8 @@ internal enum KeyForms
     PrefixSwitch = 8,
 }
 
-/// <summary>Which keys a command works on. Any text is a valid key, so likely mistakes get a note and are not refused.</summary>
-/// <param name="isRequired">All keys must be asked for with an empty prefix.</param>
+/// <summary>Which keys a command works on. Any text is a valid key, so a read that looks like a mistake only gets a note.</summary>
+/// <param name="isRequired">All keys must be asked for with <c>--all</c>.</param>
 internal sealed class KeySelection(KeyForms forms, bool isRequired = false)
 {
     private readonly Argument<string?> argument = new(forms.HasFlag(KeyForms.PrefixArgument) ? "prefix" : "key")
@@ -29,6 +29,7 @@ internal sealed class KeySelection(KeyForms forms, bool isRequired = false)
 
     private readonly Part<string?> prefix = new("--prefix") { Description = "The keys with this prefix" };
     private readonly Part<bool> isPrefix = new("--prefix") { Description = "Take the key as a prefix. Without a key: all keys" };
+    private readonly Part<bool> all = new("--all") { Description = "All keys of the store" };
     private readonly Part<string?> from = new("--from") { Description = "The start of the key range (inclusive)", HelpName = "KEY" };
     private readonly Part<string?> to = new("--to") { Description = "The end of the key range (exclusive)", HelpName = "KEY" };
 
@@ -42,12 +43,14 @@ internal sealed class KeySelection(KeyForms forms, bool isRequired = false)
             command.Add(argument);
         command.Add(Prefix);
         Array.ForEach(Bounds, command.Add);
+        if (isRequired)
+            command.Add(all);
     }
 
     public string? KeyOf(ParseResult parsed) =>
-        forms.HasFlag(KeyForms.KeyArgument) && !parsed.GetValue(isPrefix) ? parsed.GetValue(argument) : null;
+        forms.HasFlag(KeyForms.KeyArgument) && !parsed.GetValue(isPrefix) && !parsed.GetValue(all) ? parsed.GetValue(argument) : null;
 
-    public string? PrefixOf(ParseResult parsed) => parsed.GetValue(isPrefix)
+    public string? PrefixOf(ParseResult parsed) => parsed.GetValue(isPrefix) || parsed.GetValue(all)
         ? parsed.GetValue(argument) ?? ""
         : parsed.GetValue(prefix) ?? (forms.HasFlag(KeyForms.PrefixArgument) ? parsed.GetValue(argument) : null);
 
@@ -58,10 +61,12 @@ internal sealed class KeySelection(KeyForms forms, bool isRequired = false)
         var (key, start, first, last) = (KeyOf(parsed), PrefixOf(parsed), parsed.GetValue(from), parsed.GetValue(to));
         if (parsed.GetValue(argument) is not null && parsed.GetValue(prefix) is not null)
             throw new UsageException($"Specify either a {argument.Name} or --prefix, not both.");
+        if (parsed.GetValue(all) && (start is not "" || (parsed.GetValue(prefix) ?? first ?? last) is not null))
+            throw new UsageException("--all cannot be combined with a key, a prefix or a range.");
         if ((key ?? start) is not null && (first ?? last) is not null)
             throw new UsageException("A key or a prefix cannot be combined with --from or --to.");
         if (isRequired && (key ?? start ?? first ?? last) is null)
-            throw new UsageException("Specify a key or --prefix. --prefix '' selects all keys.");
+            throw new UsageException("Specify a key or --prefix. --all selects all keys.");
 
         NoteMoment(parsed, from);
         NoteMoment(parsed, to);
@@ -74,15 +79,13 @@ internal sealed class KeySelection(KeyForms forms, bool isRequired = false)
             : new KeyRange(TextFormat.ToBytes(first ?? ""), TextFormat.ToBytes(last ?? ""));
     }
 
-    /// <summary>For writes. An unset shell variable gives an empty prefix or bound, but a script may also mean it.</summary>
-    /// <param name="effect">Such as "deletes".</param>
-    /// <returns>Whether there was one.</returns>
-    public bool NoteEmpty(ParseResult parsed, string effect)
+    /// <summary>For what writes, grants, or hands settings to a program. An unset shell variable gives an empty prefix or bound.</summary>
+    public void RefuseEmpty(ParseResult parsed)
     {
-        if (Array.Find([prefix, from, to], option => parsed.GetValue(option) is "") is not { } empty)
-            return false;
-        ErrorOutput.Note($"{empty.Name} is empty, so this {effect} all keys {Describe(parsed)}.");
-        return true;
+        if (PrefixOf(parsed) is "" && !parsed.GetValue(all))
+            throw new UsageException($"The prefix is empty. For all keys, {(isRequired ? "use --all instead of" : "omit")} --prefix.");
+        if (Array.Find([from, to], bound => parsed.GetValue(bound) is "") is { } empty)
+            throw new UsageException($"{empty.Name} is empty. To leave that end of the range open, omit it.");
     }
 
     public void NoteFolder(ParseResult parsed)

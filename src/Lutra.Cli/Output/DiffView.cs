@@ -1,4 +1,5 @@
 using System.Text;
+using Lutra.Abstractions.Documents;
 using Lutra.Abstractions.Values;
 using Lutra.Server.Diffs;
 using Spectre.Console;
@@ -38,13 +39,19 @@ internal sealed class DiffView(DiffLimits limits, int keysInDetail, string? opti
 
     /// <summary>A key as a table or a preview shows it: on a terminal, with its secrets masked.</summary>
     /// <param name="names">The names that decide whether it is masked, a line for each; null shows secrets.</param>
-    public static KeyValue Masked(KeyValue key, string? names)
+    public static KeyValue Masked(KeyValue key, string? names) => Console.IsOutputRedirected || names is null ? key : Hide(key, names);
+
+    /// <summary>A change as the JSON of a preview has it: also in a pipe, with its secrets masked.</summary>
+    /// <inheritdoc cref="Masked(KeyValue, string?)" path="/param"/>
+    public static KeyDifference Masked(KeyDifference change, string? names)
     {
-        if (Console.IsOutputRedirected || names is null)
-            return key;
-        var text = key.Text();
-        var masked = SecretMask.Hide(names, text);
-        return masked == text ? key : key with { Value = Encoding.UTF8.GetBytes(masked) };
+        if (names is null)
+            return change;
+
+        // Whatever its name, a plain value that replaces an encrypted one is a secret.
+        var (before, after) = change;
+        names = new[] { before, after }.Any(each => each is not null && SecretForm.IsMarked(each.Text())) ? "secret" : names;
+        return new(before is null ? null : Hide(before, names), after is null ? null : Hide(after, names));
     }
 
     /// <returns>False, with nothing written, if the values themselves on one line say as much.</returns>
@@ -130,6 +137,13 @@ internal sealed class DiffView(DiffLimits limits, int keysInDetail, string? opti
         var marks = line.Parts.Any(part => part.Kind == DiffPartKind.Same && !string.IsNullOrWhiteSpace(part.Text));
         var parts = line.Parts.Select(part => marks && part.Kind == DiffPartKind.Changed ? $"\e[7m{part.Text}\e[27m" : part.Text);
         return $"{(line.Sign == '-' ? "\e[31m" : "\e[32m")}{line.Sign} {string.Concat(parts)}\e[0m";
+    }
+
+    private static KeyValue Hide(KeyValue key, string names)
+    {
+        var text = key.Text();
+        var masked = SecretMask.Hide(names, text);
+        return masked == text ? key : key with { Value = Encoding.UTF8.GetBytes(masked) };
     }
 
     private static string Dim(string text) => HasColour ? $"\e[2m{text}\e[0m" : text;

@@ -1,6 +1,4 @@
-using System.Text;
 using Lutra.Abstractions;
-using Lutra.Abstractions.Coordination;
 using Lutra.Abstractions.Documents;
 using Lutra.Abstractions.History;
 using Lutra.Abstractions.Transactions;
@@ -19,12 +17,14 @@ internal sealed class CopyPlan
     private readonly List<Compare> guards = [];
     private readonly List<Operation> writes = [];
     private readonly List<string> notes = [];
+    private readonly List<string> leftOut = [];
 
     private CopyPlan(ILutraClient store, CopyRequest request, Revision revision)
     {
         this.store = store;
         this.request = request;
         Revision = revision;
+        Review = new ChangeReview(request.OnlyMissing ? ChangeSource.CopyOfMissing : ChangeSource.Copy);
     }
 
     /// <summary>The revision that was read. The same request at this revision gives the same plan.</summary>
@@ -42,6 +42,11 @@ internal sealed class CopyPlan
     /// <summary>How many keys of the destination already equal their original, or stay because only missing ones are copied.</summary>
     public int Unchanged { get; private set; }
 
+    /// <summary>The missing keys that are not copied, because they would change what the destination's settings mean.</summary>
+    public IReadOnlyList<string> LeftOut => leftOut;
+
+    public ChangeReview Review { get; }
+
     /// <summary>Sentences that belong to the preview.</summary>
     public IReadOnlyList<string> Notes => notes;
 
@@ -57,16 +62,16 @@ internal sealed class CopyPlan
         if (originals.Count == 0)
             return plan;
         var destination = await plan.ReadDestinationAsync(originals, cancellationToken);
-        var isOneNewKey = !request.IsPrefix && destination.Count == 0;
-        plan.Plan(originals, destination, isOneNewKey ? await plan.ReadNeighboursAsync(originals[0], cancellationToken) : []);
+        plan.Plan(originals, destination, await plan.ReadNeighboursAsync(originals, cancellationToken));
         return plan;
     }
 
     /// <returns>The revision; null, with nothing written, if one of the keys has changed since it was read.</returns>
-    public async Task<Revision?> TryApplyAsync(bool overwrites, CancellationToken cancellationToken)
+    public async Task<Revision?> TryApplyAsync(bool overwrites, SettingsMistakes allowed, CancellationToken cancellationToken)
     {
         if (Overwritten > 0 && !overwrites)
             throw Refusal("The destination has keys with other values, and overwriting was not chosen. Nothing was written.");
+        Review.Require(allowed, static kinds => $"allow: {MistakeNames.Of(kinds)}");
         try
         {
             return writes.Count == 0 ? Revision : await AtomicWrite.TryAsync(store, [.. guards], [.. writes], cancellationToken);
@@ -86,22 +91,21 @@ internal sealed class CopyPlan
         }
         catch (LutraException refused) when (refused.Error is LutraError.TooLarge or LutraError.Denied)
         {
-            notes.Add("The destination cannot be read as a whole, so old elements of lists may stay without a note.");
+            notes.Add("The destination cannot be read as a whole, so only a part of it was reviewed.");
             var targets = new KeyRange(request.TargetOf(originals[0]), RangePager.KeyAfter(request.TargetOf(originals[^1])));
             return await ReadAsync(targets, "destination", StoredSettings.KeysMax, cancellationToken);
         }
     }
 
-    /// <summary>The keys that will stand beside the copy of a single key.</summary>
-    private async Task<IEnumerable<ReviewedKey>> ReadNeighboursAsync(KeyValue original, CancellationToken cancellationToken)
+    /// <summary>The keys outside the destination that belong to the same settings.</summary>
+    private async Task<List<ReviewedKey>> ReadNeighboursAsync(List<KeyValue> originals, CancellationToken cancellationToken)
     {
-        var stored = await StoredNames.BesideAsync(store, [new ReviewedKey(Encoding.UTF8.GetString(request.To.Span))], cancellationToken);
-        if (!request.Moves)
-            return stored;
-
-        // A move within a list does not extend it.
-        var source = original.KeyText();
-        return stored.Where(key => key.Name != source && !ChangeReview.ListsOf(key.Name).Intersect(ChangeReview.ListsOf(source)).Any());
+        var (folder, target) = (request.SettingsFolder(), request.TargetText);
+        if (folder == target && request.IsPrefix)
+            return [];
+        var hasSecrets = originals.Exists(static key => ReviewedKey.Of(key).Secret is not null);
+        var stored = await StoredNeighbours.ReadAsync(store, folder, hasSecrets, Revision, cancellationToken);
+        return stored.FindAll(key => request.IsPrefix ? !key.Name.StartsWith(target, StringComparison.Ordinal) : key.Name != target);
     }
 
     private async Task<List<KeyValue>> ReadAsync(KeyRange range, string name, int keysMax, CancellationToken cancellationToken)
@@ -138,30 +142,42 @@ internal sealed class CopyPlan
         return source;
     }
 
-    private void Plan(List<KeyValue> originals, List<KeyValue> destination, IEnumerable<ReviewedKey> neighbours)
+    private void Plan(List<KeyValue> originals, List<KeyValue> destination, List<ReviewedKey> neighbours)
     {
         var existingKeys = destination.ConvertAll(each => each.Key);
-        var copies = new List<KeyValue>();
+        var settings = destination.FindAll(StoredSettings.IsSetting);
+        var names = settings.Select(static key => key.KeyText()).Concat(neighbours.Select(static key => key.Name));
+        var shape = request.OnlyMissing ? new SettingsShape(request.SettingsFolder(), names) : null;
+        var equal = new List<KeyValue>();
         foreach (var original in originals)
         {
             var copy = new KeyValue(request.TargetOf(original), original.Value, default, default, default, original.Lease);
             var existing = existingKeys.BinarySearch(copy.Key, StoredSettings.KeyOrder) is >= 0 and var index ? destination[index] : null;
             guards.Add(AtomicWrite.IsAt(original.Key, original.ModRevision.Value));
             guards.Add(AtomicWrite.IsAt(copy.Key, existing?.ModRevision.Value ?? 0));
-            var isLeftOut = request.OnlyMissing && existing is not null;
-            if (!isLeftOut)
-                copies.Add(copy);
-            if (isLeftOut || RevertStep.HaveSameContent(existing, copy))
+            if (existing is not null && (request.OnlyMissing || RevertStep.HaveSameContent(existing, copy)))
             {
                 Unchanged++;
-                continue;
+                if (!request.OnlyMissing)
+                    equal.Add(existing);
             }
-
-            changes.Add(new KeyDifference(existing, copy));
-            writes.Add(new PutOperation(copy.Key, copy.Value, copy.Lease));
+            else if (StoredSettings.IsSetting(copy) && shape?.TryAdd(copy.KeyText()) is { } harm)
+            {
+                leftOut.Add(copy.KeyText());
+                notes.Add($"{SettingNames.Quote(copy.KeyText())} is left out, because it would {harm}.");
+            }
+            else
+            {
+                changes.Add(new KeyDifference(existing, copy));
+                writes.Add(new PutOperation(copy.Key, copy.Value, copy.Lease));
+            }
         }
 
-        Review(copies, destination, neighbours);
+        // The original of a move no longer has its name, but shows which key of secrets the readers have.
+        var moved = originals.Where(_ => request.Moves).Select(static key => key.KeyText()).ToHashSet(StringComparer.Ordinal);
+        var kept = settings.Except([.. equal, .. changes.Select(static change => change.Before).OfType<KeyValue>()]);
+        var beside = neighbours.Select(key => moved.Contains(key.Name) ? key with { Name = "" } : key);
+        Review.Add(ReviewedChange.Of(changes, equal, kept), beside);
         RefuseOrderedKeys([.. originals, .. changes.Select(change => change.Before).OfType<KeyValue>()]);
         var sizeBytes = SizeOf(changes.Select(change => change.After!)) + guards.Sum(guard => guard.Range.From.Length);
         if (request.Moves)
@@ -177,29 +193,20 @@ internal sealed class CopyPlan
             notes.Add("These values are so large that an undo would take several revisions.");
     }
 
-    private void Review(List<KeyValue> copies, List<KeyValue> destination, IEnumerable<ReviewedKey> neighbours)
-    {
-        var targets = new SortedSet<ReadOnlyMemory<byte>>(copies.Select(copy => copy.Key), StoredSettings.KeyOrder);
-        var byIsTarget = destination.ToLookup(key => targets.Contains(key.Key), ReviewedKey.Of);
-        ReviewedKey[] kept = [.. byIsTarget[false], .. neighbours];
-        var review = ChangeReview.Of(copies.ConvertAll(ReviewedKey.Of), [.. byIsTarget[true]], kept, request.OnlyMissing);
-        notes.AddRange(review.Notes);
-    }
-
     /// <summary>Locks and state machines order their keys by revision, which a copy does not keep.</summary>
     private static void RefuseOrderedKeys(List<KeyValue> keys)
     {
-        if (keys.Find(key => LockQueue.IsEntry(key.Key.Span[(key.Key.Span.LastIndexOf((byte)'/') + 1)..], key.Lease)) is { } entry)
-            throw Refusal($"{Describe([entry])} belongs to a lock or an election. Stop its holder first, or choose keys beside it.");
-        var steps = StateMachineKeys.LeaveOut(keys.Select(key => new RevertStep(new KeyDifference(key, null), UndoAction.Restore, 0)));
-        if (steps.Select(step => step.StateMachine).OfType<string>().FirstOrDefault() is { } machine)
-            throw Refusal($"{SettingNames.Quote(machine)} is a state machine, whose log cannot be written again. Choose keys beside it.");
+        var classifier = new KeyClassifier();
+        if (keys.Find(key => classifier.KindOf(key) != KeyKind.Data) is not { } ordered)
+            return;
+        throw Refusal(classifier.Machines.FirstOrDefault() is { } machine
+            ? $"{SettingNames.Quote(machine)} is a state machine, whose log cannot be written again. Choose keys beside it."
+            : $"{Describe([ordered])} belongs to a lock or an election. Stop its holder first, or choose keys beside it.");
     }
 
     private static long SizeOf(IEnumerable<KeyValue> keys) => keys.Sum(each => (long)each.Key.Length + each.Value.Length);
 
-    private static string Describe(List<KeyValue> keys) =>
-        SettingNames.Quote(Encoding.UTF8.GetString(keys[0].Key.Span)) + (keys.Count > 1 ? $" and {keys.Count - 1} more" : "");
+    private static string Describe(List<KeyValue> keys) => SettingNames.QuoteFirst(keys[0].KeyText(), keys.Count);
 
     private static LutraException Refusal(string reason) => new(LutraError.InvalidArgument, reason);
 }

@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Lutra.Server.Copies;
 
 /// <summary>Asks to copy a key to another name, or all keys with a prefix to another prefix. No separator is added to either.</summary>
@@ -13,7 +15,20 @@ internal sealed record CopyRequest(ReadOnlyMemory<byte> From, ReadOnlyMemory<byt
 
     public KeyRange Destination => IsPrefix ? KeyRange.Prefix(To) : KeyRange.Single(To);
 
+    public string TargetText => Encoding.UTF8.GetString(To.Span);
+
     public byte[] TargetOf(KeyValue original) => [.. To.Span, .. original.Key.Span[From.Length..]];
+
+    /// <summary>
+    /// The folder whose settings a copy adds to, which leaves out the names that both sides end with: <c>prod/</c> for a copy of
+    /// <c>staging/Mail/</c> to <c>prod/Mail/</c>. A move takes its settings along, so it has no wider folder than its destination's.
+    /// </summary>
+    public string SettingsFolder()
+    {
+        var (from, to) = (Encoding.UTF8.GetString(From.Span), TargetText);
+        var ends = Enumerable.Range(1, to.Length).Where(end => to[end - 1] is '/' or ':').ToList();
+        return to[..ends.FirstOrDefault(end => !Moves && from.EndsWith(to[(end - 1)..], StringComparison.Ordinal), ends.LastOrDefault())];
+    }
 
     /// <summary>Why this cannot be done, whatever the store holds; null if it can.</summary>
     public string? Fault()

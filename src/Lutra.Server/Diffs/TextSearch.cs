@@ -1,27 +1,26 @@
-using System.Text;
-using Lutra.Extensions.Hosting.Secrets;
+using System.Text.RegularExpressions;
+using Lutra.Abstractions.Documents;
 
 namespace Lutra.Server.Diffs;
 
-/// <summary>Finds a text in the names and values of keys, in any case of its ASCII letters.</summary>
-internal sealed class TextSearch(string text)
+/// <summary>Finds a text in the names and values of keys, in any case, and also where JSON has escaped it.</summary>
+internal sealed partial class TextSearch(string text)
 {
     private const int ContextLength = 40;
 
-    private static readonly byte[] SecretMarker = Encoding.UTF8.GetBytes(SecretValue.Marker);
-
-    private readonly byte[] wanted = Lower(Encoding.UTF8.GetBytes(text));
+    // JSON is often a string within other JSON.
+    private const int EscapingsMax = 3;
 
     /// <summary>An encrypted value never matches, because any short text occurs in some ciphertext.</summary>
-    public bool Matches(KeyValue found) =>
-        IsIn(found.Key.Span) || (!found.Value.Span.StartsWith(SecretMarker) && IsIn(found.Value.Span));
+    public bool Matches(KeyValue found) => found.KeyText().Contains(text, StringComparison.OrdinalIgnoreCase)
+        || (found.Text() is var value && !SecretForm.IsMarked(value) && IndexIn(value, EscapingsMax) >= 0);
 
     /// <summary>The part of a value around the first match, or its beginning if only the name matches.</summary>
     /// <param name="masks">Whether to hide secrets. The whole value is masked, because a part would not show where they begin.</param>
     public string Excerpt(KeyValue found, bool masks)
     {
         var value = found.Text();
-        var at = Math.Max(0, value.IndexOf(text, StringComparison.OrdinalIgnoreCase));
+        var at = Math.Max(0, IndexIn(value, EscapingsMax));
         var start = Math.Max(value.AsSpan(0, at).LastIndexOf('\n') + 1, at - ContextLength);
         var lineEnd = value.AsSpan(at).IndexOfAny('\r', '\n') is >= 0 and var length ? at + length : value.Length;
         var end = Math.Min(lineEnd, at + text.Length + ContextLength);
@@ -29,17 +28,23 @@ internal sealed class TextSearch(string text)
         return $"{(start > 0 ? "…" : "")}{shown[start..end]}{(end < value.Length ? "…" : "")}";
     }
 
-    private bool IsIn(ReadOnlySpan<byte> bytes) => bytes.Length >= wanted.Length && Lower(bytes).AsSpan().IndexOf(wanted) >= 0;
-
-    private static byte[] Lower(ReadOnlySpan<byte> bytes)
+    /// <returns>The position in the value as it is stored, or -1.</returns>
+    private int IndexIn(string value, int escapings)
     {
-        var lower = bytes.ToArray();
-        foreach (ref var letter in lower.AsSpan())
+        var at = value.IndexOf(text, StringComparison.OrdinalIgnoreCase);
+        if (at >= 0 || escapings == 0 || !Escape().IsMatch(value))
+            return at;
+        at = IndexIn(Escape().Replace(value, static escape => Regex.Unescape(escape.Value)), escapings - 1);
+        foreach (var escape in Escape().EnumerateMatches(value))
         {
-            if (letter is >= (byte)'A' and <= (byte)'Z')
-                letter |= 0x20;
+            if (escape.Index >= at)
+                break;
+            at += escape.Length - 1;
         }
 
-        return lower;
+        return at;
     }
+
+    [GeneratedRegex("""\\(?:u[0-9A-Fa-f]{4}|["\\/bfnrt])""")]
+    private static partial Regex Escape();
 }

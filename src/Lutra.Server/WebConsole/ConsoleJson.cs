@@ -1,4 +1,6 @@
 using System.Text.Json.Serialization;
+using Lutra.Abstractions.Documents;
+using Lutra.Server.Copies;
 using Lutra.Server.Diffs;
 
 namespace Lutra.Server.WebConsole;
@@ -13,20 +15,29 @@ namespace Lutra.Server.WebConsole;
 [JsonSerializable(typeof(DifferenceView))]
 [JsonSerializable(typeof(SyntaxVerdict))]
 [JsonSerializable(typeof(CopyPreview))]
-[JsonSerializable(typeof(ReviewRequest))]
-[JsonSerializable(typeof(IReadOnlyList<string>), TypeInfoPropertyName = "Notes")]
+[JsonSerializable(typeof(ReviewedChange))]
+[JsonSerializable(typeof(MistakeView[]))]
+[JsonSerializable(typeof(ExportPiece))]
+[JsonSerializable(typeof(FilePiece))]
 internal sealed partial class ConsoleJson : JsonSerializerContext;
-
-/// <param name="Revision">The revision that the key must still have; 0 if it must not exist.</param>
-/// <param name="Value">Null deletes the key.</param>
-internal sealed record ImportedKey(byte[] Key, long Revision, byte[]? Value = null);
 
 internal sealed record DifferenceView(
     IReadOnlyList<IReadOnlyList<DiffLine>> Hunks, IReadOnlyList<string> Notes, int Removed, int Added, bool IsCut);
 
-/// <param name="Beside">Keys that are compared only for their spelling.</param>
-internal sealed record ReviewRequest(ReviewedKey[] Written, ReviewedKey[] Replaced, ReviewedKey[] Kept, ReviewedKey[]? Beside = null);
+/// <param name="Kind">The name that allows it.</param>
+internal sealed record MistakeView(string Kind, string Text)
+{
+    public static MistakeView[] Of(ChangeReview review) =>
+        [.. review.Mistakes.Select(mistake => new MistakeView(MistakeNames.Of(mistake.Kind), mistake.Text))];
+}
+
+/// <param name="Last">The key after which the next piece begins; null at the end.</param>
+internal sealed record ExportPiece(string Lines, long Keys, long LeftOut, byte[]? Last);
+
+/// <param name="Text">Null unless it is a settings file.</param>
+internal sealed record FilePiece(IReadOnlyList<ImportedKey> Keys, IReadOnlyList<string> Notes, string? Text = null);
 
 internal sealed record SyntaxVerdict(string? Fault);
 
-internal sealed record CopyPreview(long Revision, int SourceKeys, int Unchanged, IReadOnlyList<string> Notes, ChangeList Writes);
+internal sealed record CopyPreview(
+    long Revision, int SourceKeys, int Unchanged, IReadOnlyList<string> Notes, MistakeView[] Mistakes, ChangeList Writes);

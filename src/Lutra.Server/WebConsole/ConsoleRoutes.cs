@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
-using Lutra.Abstractions.Coordination;
+using Lutra.Abstractions;
 using Lutra.Protocol.Http;
 using Lutra.Protocol.Json;
 using Lutra.Server.Calls.Auth;
@@ -33,6 +33,7 @@ internal sealed class ConsoleRoutes
         this.node = node;
         this.access = access;
         hasLab = lab is not null;
+        var edits = new EditReview(findYamlFault);
         Routes =
         [
             RestRoute.Get("/", RequiredAccess.None, RedirectBrowserAsync),
@@ -46,12 +47,15 @@ internal sealed class ConsoleRoutes
             RestRoute.Post("/console/entries", RequiredAccess.Keys, IfOpen(SendEntriesAsync)),
             RestRoute.Post("/console/difference", RequiredAccess.User, IfOpen(ValueInspection.SendDifferenceAsync)),
             RestRoute.Post("/console/yaml", RequiredAccess.User, IfOpen(call => ValueInspection.SendSyntaxAsync(call, findYamlFault))),
-            RestRoute.Post("/console/review", RequiredAccess.User, IfOpen(ValueInspection.SendReviewAsync)),
-            RestRoute.Post("/console/document-review", RequiredAccess.Keys, IfOpen(KeyTransfer.ReviewDocumentAsync)),
+            RestRoute.Post("/console/review", RequiredAccess.User, IfOpen(ValueInspection.ReviewImportAsync)),
+            RestRoute.Post("/console/edit-review", RequiredAccess.User, IfOpen(call => ValueInspection.ReviewEditAsync(call, edits))),
+            RestRoute.Post("/console/document-review", RequiredAccess.Keys, IfOpen(call => KeyTransfer.ReviewDocumentAsync(call, edits))),
             RestRoute.Get("/console/compare", RequiredAccess.Keys, IfOpen(KeyTransfer.CompareAsync)),
             RestRoute.Get("/console/copy", RequiredAccess.Keys, IfOpen(KeyTransfer.PreviewCopyAsync)),
             RestRoute.Post("/console/copy", RequiredAccess.Keys, IfOpen(KeyTransfer.CopyAsync)),
             RestRoute.Post("/console/settings", RequiredAccess.User, IfOpen(KeyTransfer.SendSettingsAsync)),
+            RestRoute.Get("/console/export", RequiredAccess.Keys, IfOpen(FileTransfer.ExportAsync)),
+            RestRoute.Post("/console/read", RequiredAccess.User, IfOpen(FileTransfer.ReadAsync)),
             RestRoute.Post("/console/import", RequiredAccess.Keys, IfOpen(KeyTransfer.ImportAsync)),
             RestRoute.Get("/console/{file}", RequiredAccess.None, SendFileAsync),
             .. lab is null ? [] : LabRoutes(lab),
@@ -122,12 +126,8 @@ internal sealed class ConsoleRoutes
         return SearchAsync(call, query, new TextSearch(wanted).Matches, needsValues: true);
     }
 
-    private static Task SendLocksAsync(RestCall call)
-    {
-        var query = call.ParseQuery(RangeParameters);
-        return SearchAsync(call, query, static found =>
-            found.Key.Span.LastIndexOf((byte)'/') is > 0 and var slash && LockQueue.IsEntry(found.Key.Span[(slash + 1)..], found.Lease));
-    }
+    private static Task SendLocksAsync(RestCall call) => SearchAsync(
+        call, call.ParseQuery(RangeParameters), static key => key.Key.Span.LastIndexOf((byte)'/') > 0 && KeyClassifier.IsLockEntry(key));
 
     private static Task SendLeasedAsync(RestCall call) =>
         SearchAsync(call, call.ParseQuery(RangeParameters), static found => found.Lease != 0);

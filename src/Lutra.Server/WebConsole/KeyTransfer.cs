@@ -29,7 +29,8 @@ internal static class KeyTransfer
         using (await call.Client.ReserveRequestAsync(PlanBytes(call), call.Aborted))
         {
             var plan = await CopyPlan.CreateAsync(call.Node, request, Revision.None, call.Aborted);
-            preview = new CopyPreview(plan.Revision.Value, plan.SourceKeys, plan.Unchanged, plan.Notes, new ChangeList());
+            var mistakes = MistakeView.Of(plan.Review);
+            preview = new CopyPreview(plan.Revision.Value, plan.SourceKeys, plan.Unchanged, plan.Notes, mistakes, new ChangeList());
 
             // Overwritten keys come first, so that a long list does not hide them.
             foreach (var change in plan.Changes.Where(each => each.After is not null).OrderBy(each => each.Before is null))
@@ -42,10 +43,10 @@ internal static class KeyTransfer
     /// <summary>Plans again at the revision of the preview, and so writes exactly what it showed.</summary>
     public static async Task CopyAsync(RestCall call)
     {
-        var query = call.ParseQuery([.. PairParameters, "moves", "only_missing", "revision", "overwrites"]);
+        var query = call.ParseQuery([.. PairParameters, "moves", "only_missing", "revision", "overwrites", "allow"]);
         using var memory = await call.Client.ReserveRequestAsync(PlanBytes(call), call.Aborted);
         var plan = await CopyPlan.CreateAsync(call.Node, RequestOf(call, query), new Revision(query.Number("revision")), call.Aborted);
-        Reply(call, await plan.TryApplyAsync(query.Flag("overwrites"), call.Aborted));
+        Reply(call, await plan.TryApplyAsync(query.Flag("overwrites"), MistakeNames.Parse(query.Text("allow")), call.Aborted));
     }
 
     public static async Task CompareAsync(RestCall call)
@@ -73,29 +74,24 @@ internal static class KeyTransfer
         await ConsoleReply.SendAsync(call, settings, ConsoleJson.Default.Settings);
     }
 
-    /// <summary>Returns the notes that <c>lutra apply</c> would show for the settings file in the body.</summary>
-    public static async Task ReviewDocumentAsync(RestCall call)
+    /// <summary>Returns the mistakes that <c>lutra apply</c> would find in the body, and those of an edit if it is one.</summary>
+    public static async Task ReviewDocumentAsync(RestCall call, EditReview edits)
     {
-        var query = call.ParseQuery(["prefix", "prune"]);
+        var query = call.ParseQuery(["prefix", "prune", "is_edit"]);
         using var documents = new DocumentCall(call, query);
         var document = await documents.ReadBodyAsync();
         var plan = new SettingsPlan(await documents.ReadStoredAsync(), document, query.Flag("prune"));
-        call.Reply(ChangeReview.Of(document, documents.Prefix, plan.Changes, plan.Kept).Notes, ConsoleJson.Default.Notes);
+        await ValueInspection.ReplyAsync(call, plan.Review, edits, query.Flag("is_edit") ? plan.Changes : []);
     }
 
-    /// <summary>Writes one batch of an import as one revision. Keys that exist keep their lease.</summary>
+    /// <summary>Writes one batch of an import as one revision.</summary>
     public static async Task ImportAsync(RestCall call)
     {
         call.RequireNoQuery();
         var keys = await JsonBody.ReadAsync(call, static (body, _) => body, ConsoleJson.Default.ImportedKeyArray);
         if (keys.Length is 0 or > AtomicWrite.KeysMax || keys.Any(each => each is not { Key.Length: > 0 }))
             throw new RefusedException(Problem.Malformed($"A batch must have 1 to {AtomicWrite.KeysMax} keys, none of them empty."));
-        var guards = keys.Select(each => AtomicWrite.IsAt(each.Key, each.Revision));
-        Reply(call, await AtomicWrite.TryAsync(call.Node, [.. guards], [.. keys.Select(OperationOf)], call.Aborted));
-
-        static Operation OperationOf(ImportedKey each) => each.Value is { } value
-            ? new PutOperation(each.Key, value, IgnoreLease: each.Revision != 0)
-            : new DeleteOperation(KeyRange.Single(each.Key));
+        Reply(call, await ImportedKey.TryWriteAsync(call.Node, keys, call.Aborted));
     }
 
     // A plan holds the source and the destination, whose sizes are not known before they are read.

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Text;
-using Lutra.Extensions.Hosting.Secrets;
+using Lutra.Abstractions.Documents;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Diffs;
 using Lutra.Server.Rest;
@@ -8,7 +8,7 @@ using Lutra.Server.Rest.Requests;
 
 namespace Lutra.Server.WebConsole;
 
-/// <summary>Compares and checks values that the page sends, such as drafts. It does not read the store.</summary>
+/// <summary>Compares and checks values that the page sends, such as drafts.</summary>
 internal static class ValueInspection
 {
     private static readonly DiffLimits Limits = new(Lines: 1000, LineLength: 2000);
@@ -38,20 +38,41 @@ internal static class ValueInspection
         call.Reply(new SyntaxVerdict(fault), ConsoleJson.Default.SyntaxVerdict);
     }
 
-    public static async Task SendReviewAsync(RestCall call)
+    public static async Task ReviewImportAsync(RestCall call)
     {
         call.RequireNoQuery();
-        var (written, replaced, kept, beside) = await JsonBody.ReadAsync(call, static (body, _) => body, ConsoleJson.Default.ReviewRequest);
-        ReviewedKey[] keys = [.. written, .. replaced, .. kept, .. beside ?? []];
-        if (keys.Any(key => key is null || (key.Secret is { } value && !SecretValue.IsMarked(value))))
+        var change = await JsonBody.ReadAsync(call, static (body, _) => body, ConsoleJson.Default.ReviewedChange);
+        ReviewedKey[] keys = [.. change.Written, .. change.Replaced, .. change.Unchanged, .. change.Kept];
+        if (keys.Any(key => key is null || (key.Secret is { } value && !SecretForm.IsMarked(value))))
             throw new RefusedException(Problem.Malformed("Each key must have a name, and no value other than an encrypted one."));
-        call.Reply(await InTurnAsync(call, Review), ConsoleJson.Default.Notes);
+        var review = await InTurnAsync(call, () => new ChangeReview(ChangeSource.Import).Add(change));
+        call.Reply(MistakeView.Of(review), ConsoleJson.Default.MistakeViewArray);
+    }
 
-        IReadOnlyList<string> Review()
+    /// <summary>The body is the old value followed by the new one. Without <c>before_bytes</c>, the key is new.</summary>
+    public static async Task ReviewEditAsync(RestCall call, EditReview edits)
+    {
+        var query = call.ParseQuery(["key", "key_base64", "before_bytes"]);
+        var (key, beforeBytes) = (call.Key(query), query.Number("before_bytes"));
+        var body = await RequestBody.ReadAsync(call, RequestBody.JsonSizeBytesMax(call.Api.Options), static (bytes, _) => bytes.ToArray());
+        if (beforeBytes < 0 || beforeBytes > body.Length)
+            throw new RefusedException(Problem.Malformed("'before_bytes' exceeds the length of the body."));
+        var edit = new KeyDifference(query.Has("before_bytes") ? Version(..(int)beforeBytes) : null, Version((int)beforeBytes..));
+        await ReplyAsync(call, await EditReview.OfKeyAsync(call.Node, edit, call.Aborted), edits, [edit]);
+
+        KeyValue Version(Range part) => new(key, body.AsMemory(part), default, default, Version: 1);
+    }
+
+    /// <summary>Returns the mistakes of a review, with those in the syntax of edited values.</summary>
+    public static async Task ReplyAsync(RestCall call, ChangeReview review, EditReview edits, IEnumerable<KeyDifference> edited)
+    {
+        call.Reply(await InTurnAsync(call, Check), ConsoleJson.Default.MistakeViewArray);
+
+        MistakeView[] Check()
         {
-            var review = ChangeReview.Of(written, replaced, kept);
-            review.CheckSpellings(written, beside ?? []);
-            return review.Notes;
+            foreach (var edit in edited)
+                edits.CheckSyntax(review, edit);
+            return MistakeView.Of(review);
         }
     }
 

@@ -371,9 +371,9 @@ public sealed class ConsoleTests
         Assert.Contains("The console is not available at this address", await http.GetStringAsync("/console/"), StringComparison.Ordinal);
         foreach (var path in new[] { "/console/me", "/console/locks", "/console/cluster", "/console/tree", "/console/search?contains=a" })
             Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync(path)).StatusCode);
-        foreach (var name in (string[])["leased", "compare", "copy"])
+        foreach (var name in (string[])["leased", "compare", "copy", "export"])
             Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync($"/console/{name}")).StatusCode);
-        foreach (var name in (string[])["entries", "difference", "yaml", "review", "document-review", "copy", "settings", "import"])
+        foreach (var name in "entries difference yaml review edit-review document-review copy settings read import".Split(' '))
             Assert.Equal(HttpStatusCode.Forbidden, (await http.PostAsync($"/console/{name}", null)).StatusCode);
     }
 

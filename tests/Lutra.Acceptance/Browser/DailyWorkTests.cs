@@ -216,6 +216,41 @@ public sealed class DailyWorkTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Files_are_read_and_written_as_by_the_command_line()
+    {
+        await cluster.Client.GrantLeaseAsync(600, lease: 0xabc);
+        await cluster.Client.PutAsync(Do.Put("staging/job/abc", "me", 0xabc));
+        await cluster.Client.PutAsync(Do.Put("staging/session", "ann", 0xabc));
+        await OpenFolderAsync("staging/");
+        var file = await (await Page.RunAndWaitForDownloadAsync(() => console.ClickAsync("Export"))).PathAsync();
+        var lines = await File.ReadAllTextAsync(file);
+        var (_, exported) = await LutraProcess.RunAsync("export", "-s", cluster.Endpoints, "--prefix=staging/");
+        Assert.Equal(lines, exported[..(exported.LastIndexOf('}') + 2)]);
+
+        await cluster.Client.RevokeLeaseAsync(0xabc);
+        await ImportAsync(lines);
+        Assert.Equal(600, (await cluster.Client.LeaseAsync((await cluster.Client.GetAsync("staging/session"))!.Lease)).GrantedTtlSeconds);
+        await ImportAsync("""{"header":{"cluster_id":1,"revision":2},"kvs":[{"key":"c3RhZ2luZy9h","value":"Yg=="}],"count":1}""");
+        await ImportAsync("""{"keys": [{"key": "c", "value": "d"}]}""");
+        Assert.Equal(
+            ["staging/a", "staging/gateway", "staging/host", "staging/keys/0/key", "staging/keys/0/value", "staging/session"],
+            await cluster.Client.ListAsync("staging/").Select(key => key.KeyText()).ToListAsync());
+
+        await ChooseAsync(Encoding.Latin1.GetBytes("""{"a": "ü"}"""));
+        await Expect(Page.GetByText("Cannot read 'a.json': it is not UTF-8")).ToBeVisibleAsync();
+
+        Task ChooseAsync(byte[] content) =>
+            Page.Locator("input[type=file]").SetInputFilesAsync(new FilePayload { Name = "a.json", MimeType = "", Buffer = content });
+
+        async Task ImportAsync(string text)
+        {
+            await ChooseAsync(Encoding.UTF8.GetBytes(text));
+            await console.ClickAsync("Save");
+            await Expect(Page.Locator("dialog")).ToBeHiddenAsync();
+        }
+    }
+
+    [Fact]
     public async Task The_old_name_of_a_renamed_key_is_gone_and_an_undo_of_only_the_new_name_says_so()
     {
         await console.Link("host").ClickAsync();

@@ -36,7 +36,7 @@ public sealed class EditingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_new_key_that_is_another_spelling_gets_a_note()
+    public async Task A_new_key_that_is_another_spelling_must_be_allowed()
     {
         await ClickAsync("New key");
         await console.Field("Key").FillAsync("shop/URL");

@@ -120,7 +120,7 @@ public sealed class RenderingTests
         var (job, nodes) = (objects.OfType<V1Job>().Single().Spec.Template, objects.OfType<V1StatefulSet>().Single().Spec);
         var file = objects.OfType<V1Secret>().Single(secret => secret.Name() == job.Spec.Volumes[0].Projected.Sources[0].Secret.Name);
         Assert.Contains($"/accounts/{file.Data.Keys.Single()}", job.Spec.Containers[0].Args);
-        Assert.Contains("--prune", job.Spec.Containers[0].Args);
+        Assert.Contains("--prune=true", job.Spec.Containers[0].Args);
         Assert.Empty(job.Metadata.Labels.Intersect(nodes.Selector.MatchLabels));
         Assert.True(nodes.Template.Spec.AutomountServiceAccountToken);
     }

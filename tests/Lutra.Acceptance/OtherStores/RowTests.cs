@@ -111,8 +111,8 @@ public sealed class RowTests : IDisposable
         await ShellAsync(port, "put b 'two words'\nput c ''");
         var file = Path.Combine(nodes.Path, "all.jsonl");
         Assert.Equal(0, (await LutraProcess.RunAsync("export", file, "--server", $"localhost:{port}")).ExitCode);
-        var deleted = await LutraProcess.LineAsync("del", "--prefix", "", "--yes", "--server", $"localhost:{port}");
-        Assert.Matches(@"^3\s+Note: --prefix is empty", deleted);
+        var deleted = await LutraProcess.LineAsync("del", "--all", "--yes", "--server", $"localhost:{port}");
+        Assert.Matches(@"^3\s+To get the keys back", deleted);
         Assert.Equal(0, (await LutraProcess.RunAsync("import", file, "--server", $"localhost:{port}")).ExitCode);
         Assert.Equal("a = 1\nb = two words\nc = ", await ShellAsync(port, "getall"));
         await File.AppendAllTextAsync(file, "{\"key\":7}\n");

@@ -36,40 +36,40 @@ public sealed class ReviewTests : IAsyncLifetime
     }
 
     [Fact]
-    public Task Apply() => CheckAsync(Reach.Folder, deletesRemains: true, async () =>
+    public Task Apply() => CheckAsync(Reach.Folder, isAuthor: true, async () =>
     {
         await File.WriteAllTextAsync(file, await DocumentAsync());
-        var compared = await NotesAsync($"diff {file} --prefix {folder}");
-        var applied = await NotesAsync($"apply {file} --prefix {folder} --yes");
-        Assert.Equal(compared, applied);
-        return applied;
+        var (_, compared) = await RunAsync($"diff {file} --prefix {folder}");
+        var mistakes = await MistakesAsync($"apply {file} --prefix {folder} --yes");
+        Assert.Equal(mistakes.Count, compared.Split("would refuse").Length - 1);
+        return mistakes;
     });
 
     [Fact]
-    public Task Edit() => CheckAsync(Reach.Key, deletesRemains: false, async () =>
+    public Task Edit() => CheckAsync(Reach.Key, isAuthor: true, async () =>
     {
         var (path, value) = RiskyChange.Parse(change.Written).Single();
         await File.WriteAllTextAsync(file, value);
-        return await NotesAsync($"edit {folder}{path}", $"VISUAL=cp {file}");
+        return await MistakesAsync($"edit {folder}{path}", $"VISUAL=cp {file}");
     });
 
     [Theory]
     [InlineData("cp")]
     [InlineData("mv")]
     public Task Copy(string verb) =>
-        CheckAsync(Reach.Folder, deletesRemains: false, () => NotesAsync($"{verb} {source} {folder} --overwrite --yes"));
+        CheckAsync(Reach.Folder, isAuthor: false, () => MistakesAsync($"{verb} {source} {folder} --overwrite --yes"));
 
     [Theory]
     [InlineData("grpc")]
     [InlineData("rest")]
-    public Task Import(string transport) => CheckAsync(Reach.Lists, deletesRemains: false, async () =>
+    public Task Import(string transport) => CheckAsync(Reach.Folder, isAuthor: false, async () =>
     {
         await File.WriteAllTextAsync(file, Lines());
-        return await NotesAsync($"import {file} --transport {transport}");
+        return await MistakesAsync($"import {file} --overwrite --transport {transport}");
     });
 
     [Fact]
-    public Task The_key_editor() => CheckAsync(Reach.Key, deletesRemains: false, async () =>
+    public Task The_key_editor() => CheckAsync(Reach.Key, isAuthor: true, async () =>
     {
         var (path, value) = RiskyChange.Parse(change.Written).Single();
         await OpenAsync(folder + path);
@@ -77,37 +77,38 @@ public sealed class ReviewTests : IAsyncLifetime
         await Console.Field("The value").FillAsync(value);
         await Console.ClickAsync("Save");
         await Expect(Dialog.Or(Console.Text("Saved."))).ToBeVisibleAsync();
-        return await Dialog.IsVisibleAsync() ? await ConfirmAsync("Save anyway") : [];
+        return await Dialog.IsVisibleAsync() ? await ConfirmAsync() : [];
     });
 
     [Fact]
-    public Task The_folder_editor() => CheckAsync(Reach.Folder, deletesRemains: true, async () =>
+    public Task The_folder_editor() => CheckAsync(Reach.Folder, isAuthor: true, async () =>
     {
-        // The editor has the whole folder, and deletes what the text lacks.
+        // The editor has the whole folder, and deletes what the text lacks. Two spellings within one text are the author's choice.
+        change = change.Kind == "other-spelling" ? change with { Kind = null } : change;
         foreach (var (path, value) in change.Result(deletesRemains: true))
             await cluster.Client.PutAsync(source + path, value);
         await OpenAsync(folder);
         await Expect(Console.Text("Each value is a key")).ToBeVisibleAsync();
         await Console.Field("The folder as JSON").FillAsync(await DocumentAsync());
         await Console.ClickAsync("Review and save …");
-        return await ConfirmAsync("Save");
+        return await ConfirmAsync();
     });
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task The_import_of_the_console(bool isDocument) => CheckAsync(Reach.Folder, deletesRemains: isDocument, async () =>
+    public Task The_import_of_the_console(bool isDocument) => CheckAsync(Reach.Folder, isAuthor: isDocument, async () =>
     {
         await File.WriteAllTextAsync(file, isDocument ? await DocumentAsync() : Lines());
         await OpenAsync(folder);
         await Console.Page.Locator("input[type=file]").SetInputFilesAsync(file);
         if (isDocument && change.Remains is { } remains)
             await Expect(Dialog.Locator("h2")).ToContainTextAsync($"delete {remains.Length} key");
-        return await ConfirmAsync("Save");
+        return await ConfirmAsync();
     });
 
     [Fact]
-    public Task The_copy_of_the_console() => CheckAsync(Reach.Folder, deletesRemains: false, async () =>
+    public Task The_copy_of_the_console() => CheckAsync(Reach.Folder, isAuthor: false, async () =>
     {
         await OpenAsync(source);
         await Console.ClickAsync("Copy to …");
@@ -116,11 +117,12 @@ public sealed class ReviewTests : IAsyncLifetime
         await Expect(Console.Button("Copy")).ToBeVisibleAsync();
         foreach (var overwrites in await Dialog.GetByRole(AriaRole.Checkbox).AllAsync())
             await overwrites.CheckAsync();
-        return await ConfirmAsync("Copy");
+        return await ConfirmAsync();
     });
 
-    /// <param name="write">Makes the current change, and returns the notes.</param>
-    private async Task CheckAsync(Reach reach, bool deletesRemains, Func<Task<IReadOnlyList<string>>> write)
+    /// <param name="isAuthor">The tool takes a settings file or an edit.</param>
+    /// <param name="write">Makes the current change, allows its mistakes and returns them.</param>
+    private async Task CheckAsync(Reach reach, bool isAuthor, Func<Task<IReadOnlyList<string>>> write)
     {
         foreach (var (index, example) in RiskyChange.All.Where(each => each.Needs <= reach).Index())
         {
@@ -130,13 +132,14 @@ public sealed class ReviewTests : IAsyncLifetime
             foreach (var (path, value) in RiskyChange.Parse(change.Written))
                 await cluster.Client.PutAsync(source + path, value);
 
-            var notes = await write();
+            var mistakes = await write();
 
-            if (change.Note is null || (deletesRemains && change.Remains is not null))
-                Assert.Empty(notes);
+            var text = change.Text.Replace("~", folder, StringComparison.Ordinal);
+            if (change.Kind is null || (isAuthor && (change.IsRotation || change.Remains is not null)))
+                Assert.Empty(mistakes);
             else
-                Assert.Contains(change.Note.Replace("~", folder, StringComparison.Ordinal), Assert.Single(notes), StringComparison.Ordinal);
-            Assert.Equal(change.Result(deletesRemains), await StoredAsync());
+                Assert.Contains(text, Assert.Single(mistakes), StringComparison.Ordinal);
+            Assert.Equal(change.Result(deletesRemains: isAuthor), await StoredAsync());
         }
 
         opened?.HasNoComplaints();
@@ -150,17 +153,24 @@ public sealed class ReviewTests : IAsyncLifetime
     private string Lines() => string.Join('\n', RiskyChange.Parse(change.Written)
         .Select(each => new JsonObject { ["key"] = folder + each.Key, ["value"] = each.Value }.ToJsonString()));
 
-    /// <summary>Runs a command in a pipe, and returns the notes of the review on its standard error.</summary>
-    private async Task<IReadOnlyList<string>> NotesAsync(string line, params string[] variables)
+    /// <summary>Runs a command in a pipe. If it is refused, it must have written nothing, and must pass with the kind allowed.</summary>
+    private async Task<IReadOnlyList<string>> MistakesAsync(string line, params string[] variables)
+    {
+        var (exit, errors) = await RunAsync(line, variables);
+        if (exit == 0)
+            return [];
+        Assert.Contains($"add: --allow {change.Kind}", errors, StringComparison.Ordinal);
+        Assert.Equal(RiskyChange.Parse(change.Stored), await StoredAsync());
+        Assert.Equal((2, 0), (exit, (await RunAsync($"{line} --allow {change.Kind}", variables)).Exit));
+        return [.. errors.Split('\n').TakeWhile(said => !said.StartsWith("Nothing was written", StringComparison.Ordinal))];
+    }
+
+    private async Task<(int Exit, string Errors)> RunAsync(string line, params string[] variables)
     {
         using var command = LutraProcess.Under(["env", .. variables], [.. line.Split(' '), "-s", cluster.Endpoints, "--timeout", "1m"]);
         await command.ExitedAsync(TimeSpan.FromMinutes(2));
-        Assert.True(command.ExitCode == 0, command.Output);
-        Assert.DoesNotContain(RiskyChange.Password, command.StandardError, StringComparison.Ordinal);
-        return [.. command.StandardError.Split('\n').Where(IsOfReview)];
-
-        static bool IsOfReview(string said) =>
-            said.StartsWith("Note: ", StringComparison.Ordinal) && !said.Contains("--prune", StringComparison.Ordinal);
+        Assert.DoesNotContain(RiskyChange.Password, command.Output, StringComparison.Ordinal);
+        return (command.ExitCode, command.StandardError);
     }
 
     private async Task OpenAsync(string name)
@@ -171,18 +181,30 @@ public sealed class ReviewTests : IAsyncLifetime
         await Expect(Console.Page.Locator("h2.key")).ToHaveTextAsync(name);
     }
 
-    /// <summary>Returns the notes of the dialog, which must come before anything is stored.</summary>
-    private async Task<IReadOnlyList<string>> ConfirmAsync(string button)
+    /// <summary>Confirms each dialog, and returns the mistakes that it had to allow before anything was stored.</summary>
+    private async Task<IReadOnlyList<string>> ConfirmAsync()
     {
-        var confirm = Dialog.GetByRole(AriaRole.Button, new() { Name = button, Exact = true });
-        await Expect(confirm).ToBeVisibleAsync();
-        var notes = await Dialog.Locator(".review p").AllInnerTextsAsync();
-        Assert.Equal(RiskyChange.Parse(change.Stored), await StoredAsync());
+        IReadOnlyList<string> mistakes = [];
         var before = (await cluster.Client.StatusAsync()).Revision;
-        await confirm.ClickAsync();
-        await Poll.UntilAsync(async () => (await cluster.Client.StatusAsync()).Revision > before);
+        var buttons = Dialog.Locator("button.primary:enabled, button.danger:enabled");
+        await Poll.UntilAsync(async () =>
+        {
+            if (await buttons.CountAsync() == 0)
+                return (await cluster.Client.StatusAsync()).Revision > before;
+            if (await buttons.InnerTextAsync() == "Save anyway")
+            {
+                await Expect(Dialog.Last.Locator("h2")).ToContainTextAsync(change.Kind ?? "");
+                mistakes = await Dialog.Last.Locator(".review p").AllInnerTextsAsync();
+            }
+
+            Assert.Equal(RiskyChange.Parse(change.Stored), await StoredAsync());
+            var dialog = await Dialog.Last.ElementHandleAsync();
+            await buttons.ClickAsync();
+            await Console.Page.WaitForFunctionAsync("dialog => !dialog.open || dialog.nextElementSibling?.open", dialog);
+            return false;
+        });
         await Expect(Dialog).ToBeHiddenAsync();
         await Expect(Console.Page.GetByText("not saved")).ToBeHiddenAsync();
-        return notes;
+        return mistakes;
     }
 }

@@ -3,22 +3,21 @@ using System.Text;
 
 namespace Lutra.Acceptance.Review;
 
-/// <summary>What a tool must see of a folder to make a change, or to note its risk.</summary>
+/// <summary>What a tool must see of a folder to make a change, or to find its mistake.</summary>
 internal enum Reach
 {
     /// <summary>One key, as an editor of a value does.</summary>
     Key,
 
-    /// <summary>The keys that it writes and their lists, as <c>lutra import</c> does.</summary>
-    Lists,
-
     Folder,
 }
 
 /// <summary>A change of a folder, and what every tool must say about it. Keys are written as <c>path=value</c>.</summary>
-/// <param name="Note">With <c>~</c> for the folder; null if there must be none.</param>
-/// <param name="Remains">The keys that a settings file deletes instead of the note.</param>
-internal sealed record RiskyChange(string[] Stored, string[] Written, string? Note, Reach Needs = Reach.Key, string[]? Remains = null)
+/// <param name="Kind">The mistake; null if there is none.</param>
+/// <param name="Text">What a tool says about it, with <c>~</c> for the folder.</param>
+/// <param name="Remains">The keys that a settings file deletes, so that it has no mistake.</param>
+internal sealed record RiskyChange(
+    string[] Stored, string[] Written, string? Kind, string Text = "", Reach Needs = Reach.Key, string[]? Remains = null)
 {
     public const string Password = "hunter2";
 
@@ -26,26 +25,25 @@ internal sealed record RiskyChange(string[] Stored, string[] Written, string? No
 
     public static readonly RiskyChange[] All =
     [
-        new([$"Db={Prod}"], [$"Db={Password}"], "'~Db' is encrypted in the store, but its new value is plain text."),
-        new([$"Db={Prod}"], [$"Db={Secret("prod", 2)[..^4]}"], "'~Db' is a malformed secret, which no program can decrypt."),
-        new([$"Db={Prod}"], [$"Db={Secret("staging", 2)}"], "'~Db' is encrypted for another key than before."),
-        new([$"Db={Prod}"], [$"Db={Secret("prod", 2)}"], Note: null),
-        new([$"Db={Password}"], [$"Db={Prod}"], Note: null),
+        new([$"Db={Prod}"], [$"Db={Password}"], "plain-text", "'~Db' is encrypted in the store, but its new value is plain text."),
+        new([$"Db={Prod}"], [$"Db={Secret("prod", 2)[..^4]}"], "malformed-secret", "'~Db' is a malformed secret"),
+        new([$"Db={Prod}"], [$"Db={Secret("staging", 2)}"], "other-key", "'~Db' is encrypted for a key that no") { IsRotation = true },
+        new([$"Db={Prod}"], [$"Db={Secret("prod", 2)}"], Kind: null),
+        new([$"Db={Password}"], [$"Db={Prod}"], Kind: null),
+        new([$"Db={Prod}"], [$"Mail={Secret("staging", 1)}"], "other-key", "'~Mail' is encrypted for a key that no", Reach.Folder),
+        new(["log_level=1"], ["log-level=2"], "other-spelling", "'~log-level' is another spelling of '~log_level'", Reach.Folder),
         new(
-            [$"Db={Prod}"], [$"Db={Prod}", $"Mail={Secret("staging", 1)}"],
-            "'~Mail' is encrypted for another key than the secrets beside it.", Reach.Lists),
+            ["Admins/0=ann", "Admins/1=bob", "Admins/2=former", "Name=shop"], ["Admins/0=ann", "Admins/1=carl"], "mixed-list",
+            "The list '~Admins' keeps old elements beside the new ones: '~Admins/2'.", Reach.Folder, ["Admins/2"]),
         new(
-            [$"Db={Prod}"], [$"Mail={Secret("staging", 1)}"],
-            "'~Mail' is encrypted for another key than the secrets beside it.", Reach.Folder),
-        new(
-            ["Admins/0=ann", "Admins/1=bob", "Admins/2=former", "Name=shop"], ["Admins/0=ann", "Admins/1=carl"],
-            "The list '~Admins' keeps old elements beside the new ones: '~Admins/2'.", Reach.Lists, ["Admins/2"]),
-        new(
-            ["Hosts/0/Name=a", "Hosts/0/Port=1", "Hosts/1/Name=b"], ["Hosts/0/Name=c"],
-            "The list '~Hosts' keeps old elements beside the new ones: '~Hosts/0/Port' and 1 more.", Reach.Lists,
+            ["Hosts/0/Name=a", "Hosts/0/Port=1", "Hosts/1/Name=b"], ["Hosts/0/Name=c"], "mixed-list",
+            "The list '~Hosts' keeps old elements beside the new ones: '~Hosts/0/Port' and 1 more.", Reach.Folder,
             ["Hosts/0/Port", "Hosts/1/Name"]),
-        new(["Users/17=ann", "Users/18=bob"], ["Users/17=carl"], Note: null, Reach.Lists),
+        new(["Users/17=ann", "Users/18=bob"], ["Users/17=carl"], Kind: null, Needs: Reach.Folder),
     ];
+
+    /// <summary>It is no mistake in a file or an editor, but only in a copy or an import.</summary>
+    public bool IsRotation { get; private init; }
 
     public static SortedDictionary<string, string> Parse(IEnumerable<string> keys) =>
         new(keys.Select(key => key.Split('=', 2)).ToDictionary(pair => pair[0], pair => pair[1]), StringComparer.Ordinal);

@@ -29,22 +29,4 @@ public sealed class FirstGuessTests
         Assert.Equal((2, "", hasExamples), (run.Exit, run.Output, run.Errors.Contains("Examples:", StringComparison.Ordinal)));
         Assert.Contains(said, run.Errors, StringComparison.Ordinal);
     }
-
-    [Theory]
-    [InlineData("del|--prefix=|--yes", "--prefix is empty, so this deletes all keys(?s:.*)lutra undo 3")]
-    [InlineData("del|--from=a|--to=|--yes", "--to is empty.* to the end of the store")]
-    [InlineData("revert|--prefix=|--to=1|--yes", "reverts all keys")]
-    [InlineData("role|grant-permission|staff|read|--prefix=", "covers all keys")]
-    [InlineData("txn|--then|del-prefix ''", "deletes all keys")]
-    [InlineData("del|--prefix=a|--yes", "^$")]
-    [InlineData("keys|--prefix=|--at=now", "^$")]
-    public async Task A_write_with_an_empty_bound_gets_a_note(string line, string note)
-    {
-        await using var served = await ServedNode.StartAsync();
-        await served.Node.PutAsync("a", "1");
-        await served.Node.Users.ChangeAsync(new AddRole("staff"));
-        var run = await CommandRun.OfAsync([.. line.Split('|'), "-s", served.Address, "--timeout", "60"]);
-        Assert.Equal(0, run.Exit);
-        Assert.Matches(note, run.Errors);
-    }
 }

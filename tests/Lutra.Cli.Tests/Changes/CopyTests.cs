@@ -1,11 +1,12 @@
 using Lutra.Cli.Tests.BadInput;
+using Lutra.Cli.Tests.Secrets;
 using Lutra.Server.Copies;
 
 namespace Lutra.Cli.Tests.Changes;
 
 /// <summary>cp, mv, and diff of two folders.</summary>
 [Collection(nameof(CommandSweepTests))]
-public sealed class CopyTests : IAsyncLifetime
+public sealed class CopyTests(KeyPairs keys) : IClassFixture<KeyPairs>, IAsyncLifetime
 {
     private const string Initial = "a/x=one a/y=two b/y=old b/z=own";
 
@@ -75,21 +76,20 @@ public sealed class CopyTests : IAsyncLifetime
     {
         var request = new CopyRequest("a/"u8.ToArray(), "b/"u8.ToArray(), IsPrefix: true) { Moves = true };
         var preview = await CopyPlan.CreateAsync(Node, request, Revision.None, default);
-        await Assert.ThrowsAsync<LutraException>(() => preview.TryApplyAsync(overwrites: false, default));
+        await Assert.ThrowsAsync<LutraException>(() => preview.TryApplyAsync(overwrites: false, SettingsMistakes.None, default));
         await RunAsync(0, meanwhile);
         var plan = await CopyPlan.CreateAsync(Node, request, preview.Revision, default);
-        Assert.Equal(succeeds, await plan.TryApplyAsync(overwrites: true, default) is not null);
+        Assert.Equal(succeeds, await plan.TryApplyAsync(overwrites: true, SettingsMistakes.None, default) is not null);
         Assert.Equal(succeeds ? 7 : 6, Node.Revision.Value);
     }
 
     [Theory]
     [InlineData("cp a/ b/ --yes --overwrite")]
-    [InlineData("cp a/ b/ --yes --only-missing")]
     [InlineData("cp a/log-level b/ --yes")]
     [InlineData("mv a/log-level b/log-level --yes")]
     [InlineData("import FILE")]
-    [InlineData("import FILE --only-missing --dry-run")]
-    public async Task Another_spelling_of_a_setting_gets_a_note_but_a_proxy_in_both_cases_does_not(string line)
+    [InlineData("import FILE --dry-run")]
+    public async Task Another_spelling_of_a_setting_is_refused_but_a_proxy_in_both_cases_is_not(string line)
     {
         string[] added = ["log-level", "http_proxy"];
         foreach (var key in (string[])["b/LOG_LEVEL", "b/HTTP_PROXY", .. added.Select(name => $"a/{name}")])
@@ -98,9 +98,11 @@ public sealed class CopyTests : IAsyncLifetime
         await File.WriteAllLinesAsync(file, added.Select(name => $$"""{"key":"b/{{name}}","value":"1"}"""));
         try
         {
-            var said = await RunAsync(0, line.Replace("FILE", file, StringComparison.Ordinal));
+            var said = await RunAsync(2, line.Replace("FILE", file, StringComparison.Ordinal));
             Assert.Contains("'b/log-level' is another spelling of 'b/LOG_LEVEL'", said, StringComparison.Ordinal);
             Assert.DoesNotContain("HTTP_PROXY", said, StringComparison.Ordinal);
+            await RunAsync(0, $"import {file} --only-missing");
+            Assert.True(await Node.ExistsAsync("b/log-level"));
         }
         finally
         {
@@ -109,25 +111,56 @@ public sealed class CopyTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("cp a/List/1 b/List/1", "The list 'b/List' keeps its elements, and also gets 'b/List/1'.")]
-    [InlineData("cp a/List/0 b/List/0 --overwrite", null)]
-    [InlineData("mv b/y b/Y", null)]
-    [InlineData("mv b/List/2 b/List/1", null)]
-    public async Task One_key_gets_a_note_only_about_keys_that_stay_beside_a_new_one(string line, string? note)
+    [InlineData("cp a/List/1 b/List/1")]
+    [InlineData("cp a/List/0 b/List/0 --overwrite")]
+    [InlineData("mv b/y b/Y")]
+    [InlineData("mv b/List/2 b/List/1")]
+    public async Task A_key_that_is_named_by_itself_may_change_a_list_or_its_own_spelling(string line)
     {
         foreach (var key in (string[])["a/List/0", "a/List/1", "b/List/0", "b/List/2"])
             await Node.PutAsync(key, key);
-        Assert.Equal(note, (await RunAsync(0, $"{line} --yes")).Split("Note: ").ElementAtOrDefault(1)?.Split('\n')[0].TrimEnd());
+        await RunAsync(0, $"{line} --yes");
     }
 
-    [Fact]
-    public async Task Missing_elements_that_extend_a_list_get_a_note_and_a_list_that_stays_does_not()
+    [Theory]
+    [InlineData("Hosts/0", "Hosts/0 Hosts/1 New/0 New/1", "Hosts/1")]
+    [InlineData("Hosts/0/Name", "Hosts/0/Tls", "Hosts/0/Tls")]
+    [InlineData("Hosts__0 mail:to:0", "Hosts__1 Mail/To/1 Mail/From", "Hosts__1 Mail/To/1")]
+    [InlineData("Replicas/0 Hosts Cache", "Cache/Host Hosts/0 Replicas", "Cache/Host Hosts/0 Replicas")]
+    [InlineData("Hosts/main", "Hosts/0 Hosts/1", "Hosts/0 Hosts/1")]
+    [InlineData("log_level db/host HTTP_PROXY", "Db/Host a-b a_b http_proxy log-level", "Db/Host a_b log-level")]
+    [InlineData("Users/17 Codes/0 Codes/other Mail Mail/Host", "Codes/404 Mail/Port Users/18", "")]
+    public async Task Missing_keys_that_would_change_what_the_settings_mean_are_named_and_left_out(string prod, string staging, string left)
     {
-        await Node.ApplySettingsAsync("a/", """{"Long": [1, 2], "Short": [1]}""");
-        await Node.ApplySettingsAsync("b/", """{"Long": [3], "Short": [3, 4]}""");
-        var said = await RunAsync(0, "cp a/ b/ --only-missing --yes");
-        Assert.Contains("The list 'b/Long' keeps its elements, and also gets 'b/Long/1'.", said, StringComparison.Ordinal);
-        Assert.DoesNotContain("Short", said, StringComparison.Ordinal);
+        foreach (var key in prod.Split(' ').Select(name => $"prod/{name}").Concat(staging.Split(' ').Select(name => $"staging/{name}")))
+            await Node.PutAsync(key, "1");
+        var leftOut = left.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+
+        var said = await RunAsync(0, "cp staging/ prod/ --only-missing --yes");
+
+        Assert.All(leftOut, name => Assert.Contains($"'prod/{name}' is left out", said, StringComparison.Ordinal));
+        Assert.Equal(
+            prod.Split(' ').Union(staging.Split(' ').Except(leftOut)).Select(name => $"prod/{name}").Order(StringComparer.Ordinal),
+            await Node.ListAsync("prod/").Select(key => key.KeyText()).ToListAsync());
+        foreach (var name in leftOut.Where(name => name != "Hosts/1" || prod != "Hosts/main"))
+            Assert.Contains("No changes", await RunAsync(0, $"cp staging/{name} prod/{name} --only-missing"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("cp staging/ prod/ --only-missing", 2)]
+    [InlineData("cp staging/Sms/ prod/Sms/", 2)]
+    [InlineData("cp staging/Sms/Key prod/Sms/Key", 2)]
+    [InlineData("cp staging/ b/ --only-missing", 2)]
+    [InlineData("cp staging/ prod/ --allow other-key", 0)]
+    [InlineData("cp staging/ empty/ --only-missing", 0)]
+    [InlineData("mv prod/Db/Key prod/Mail/Key", 0)]
+    [InlineData("mv staging/Sms/Key staging/Sms/KEY", 0)]
+    public async Task A_secret_is_not_copied_to_readers_that_have_no_secret_for_its_key(string line, int exit)
+    {
+        await Node.PutAsync("staging/Sms/Key", keys.Encrypt("1", "new.pub"));
+        await Node.PutAsync("prod/Db/Key", keys.Encrypt("2"));
+        await Node.PutAsync("prod/Mail/Host", "mail1");
+        Assert.Contains(exit == 0 ? "undo" : "--allow other-key", await RunAsync(exit, $"{line} --yes"), StringComparison.Ordinal);
     }
 
     [Fact]

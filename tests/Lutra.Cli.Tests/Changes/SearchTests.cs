@@ -59,6 +59,20 @@ public sealed class SearchTests : IAsyncLifetime
         Assert.Equal(expected, new TextSearch("db1.prod").Excerpt(new KeyValue(put.Key, put.Value, default, default, 1), masks: true));
     }
 
+    [Theory]
+    [InlineData("k9+Qx/7w==", @"""k9\u002BQx\/7w==""")]
+    [InlineData("Zürich 🦦", @"""Z\u00FCrich \ud83e\udda6""")]
+    [InlineData(@"files\new", @"""files\\new""")]
+    [InlineData("a&b", @"""{\""url\"":\""a\\u0026b\""}""")]
+    public void Text_that_JSON_has_escaped_is_found_and_shown_as_it_is_stored(string text, string json)
+    {
+        var put = Do.Put("a", $"[\"{string.Concat(Enumerable.Repeat(@"\u00e4", 50))}\",{json}]");
+        var found = new KeyValue(put.Key, put.Value, default, default, 1);
+        Assert.True(new TextSearch(text).Matches(found));
+        Assert.Contains(json, new TextSearch(text).Excerpt(found, masks: false), StringComparison.Ordinal);
+        Assert.False(new TextSearch($"{text}x").Matches(found));
+    }
+
     private async Task<CommandRun> SearchAsync(string options, int exit = 0)
     {
         string[] more = options.Split(' ', StringSplitOptions.RemoveEmptyEntries);

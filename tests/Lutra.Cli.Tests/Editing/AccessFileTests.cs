@@ -82,6 +82,18 @@ public sealed class AccessFileTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_user_whom_the_list_lacks_is_deleted_or_kept_only_on_request()
+    {
+        const string Fewer = "users: [{name: 'system:node', no_password: true}]";
+        await ApplyAsync(0, Everything);
+        Assert.Matches("lacks 'user alice'.*--prune=false", await ApplyAsync(2, Fewer));
+        await ApplyAsync(0, Fewer, "--prune=false");
+        Assert.Contains("alice", node.Node.Auth.Users.Keys);
+        await ApplyAsync(0, Fewer, "--prune");
+        Assert.DoesNotContain("alice", node.Node.Auth.Users.Keys);
+    }
+
+    [Fact]
     public async Task A_snapshot_has_everything()
     {
         await ApplyAsync(0, Everything);

@@ -71,8 +71,8 @@ public sealed class EverydayCommandTests : IAsyncLifetime
         await Node.PutAsync("shop/Password", "hunter2");
         await File.WriteAllTextAsync(file, "Token: hunter3");
         Assert.Contains("hunter", await RunAsync(0, $"{command} --dry-run --show-values"), StringComparison.Ordinal);
-        Assert.Contains("hunter", await RunAsync(0, $"{command} --dry-run -o json"), StringComparison.Ordinal);
-        foreach (var mode in (string[])["--dry-run", "--yes"])
+        Assert.Contains("hunter", await RunAsync(0, $"{command} --dry-run --show-values -o json"), StringComparison.Ordinal);
+        foreach (var mode in (string[])["--dry-run", "--dry-run -o json", "--yes"])
         {
             var preview = await RunAsync(0, $"{command} {mode}");
             Assert.Contains("shop/Password", preview, StringComparison.Ordinal);
@@ -131,25 +131,32 @@ public sealed class EverydayCommandTests : IAsyncLifetime
     [InlineData("port: 1", "port: [1", true, "a.yaml")]
     [InlineData("port: 1", "port: 2", false, "a.yaml")]
     [InlineData("port: [1", "port: [2", false, "a.yaml")]
-    public async Task An_edit_warns_of_broken_syntax(string before, string after, bool warns, string key = "a")
+    [InlineData("port: 1", "port: [1", true, "a.YAML")]
+    [InlineData("a: 1\nb: 2", "a: 1\nb: [2", true)]
+    [InlineData(null, "{\"a\": }", true)]
+    [InlineData(null, "a", true, "a.json")]
+    [InlineData(null, "[{Level}] {Message}", false)]
+    public async Task An_edit_that_breaks_the_syntax_must_be_allowed(string? before, string after, bool isBroken, string key = "a")
     {
         Assert.SkipWhen(OperatingSystem.IsWindows() || !Console.IsOutputRedirected, "It needs a shell, and would ask in a terminal.");
-        await Node.PutAsync(key, before);
+        if (before is not null)
+            await Node.PutAsync(key, before);
         Environment.SetEnvironmentVariable("VISUAL", $"echo '{after}' >");
-        Assert.Equal(warns, (await RunAsync(0, $"edit {key}")).Contains("your text is not", StringComparison.Ordinal));
+        await EditAsync(key, isBroken ? "syntax" : null);
+        Assert.Equal(after, (await Node.GetAsync(key))!.Text());
     }
 
     [Theory]
     [InlineData("shop/log-level", true)]
     [InlineData("shop/LOG_LEVEL", false)]
     [InlineData("shop/Hosts/1", false)]
-    public async Task An_edit_notes_a_new_key_that_is_another_spelling(string key, bool notes)
+    public async Task A_new_key_that_is_another_spelling_must_be_allowed(string key, bool isMistake)
     {
         Assert.SkipWhen(OperatingSystem.IsWindows() || !Console.IsOutputRedirected, "It needs a shell, and would ask in a terminal.");
         foreach (var stored in (string[])["shop/log_level", "shop/LOG_LEVEL", "shop/Hosts/0"])
             await Node.PutAsync(stored, "1");
         Environment.SetEnvironmentVariable("VISUAL", "echo 2 >");
-        Assert.Equal(notes, (await RunAsync(0, $"edit {key}")).Contains("Note:", StringComparison.Ordinal));
+        await EditAsync(key, isMistake ? "other-spelling" : null);
         Assert.Equal("2", (await Node.GetAsync(key))!.Text());
     }
 
@@ -163,23 +170,40 @@ public sealed class EverydayCommandTests : IAsyncLifetime
 
         foreach (var key in (string[])["shop/Hosts/1", "shop/Other", "shop/Size"])
             await Node.PutAsync(key, "x");
-        Assert.Equal("deleted\tshop/Hosts/1\tx\t\nchanged\tshop/Size\tx\t3", await RunAsync(0, "diff FILE --prefix shop/"));
+        Assert.Equal("deleted\tshop/Hosts/1\tx\t\nchanged\tshop/Size\tx\t3", await RunAsync(0, "diff FILE --prefix shop/ --show-values"));
         Assert.Equal("", await RunAsync(0, "diff FILE --prefix shop/ --to 2"));
         Assert.Contains("lutra diff FILE --prefix", await RunAsync(3, "diff FILE shop/"), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task An_import_reviews_a_list_across_its_batches_and_limits_its_notes()
+    [Theory]
+    [InlineData("-o plain", false)]
+    [InlineData("-o table", false)]
+    [InlineData("-o json", false)]
+    [InlineData("-o json --show-values=false", false)]
+    [InlineData("-o json --show-values", true)]
+    [InlineData("-o table --patch", true)]
+    public async Task Diff_of_a_file_prints_a_secret_into_a_pipe_only_on_request(string options, bool prints)
     {
-        await Node.ApplySettingsAsync("a/", $$"""{"List": [{{string.Join(',', Enumerable.Repeat("\"lutra:jwe:a\"", 151))}}]}""");
+        Assert.SkipUnless(Console.IsOutputRedirected, "The tests run in a terminal.");
+        await Node.PutAsync("shop/Password", "hunter1");
+        await Node.PutAsync("shop/Db", "lutra:jwe:a");
+        await File.WriteAllTextAsync(file, "Password: hunter2\nDb: hunter3");
+        var said = await RunAsync(0, $"diff FILE --prefix shop/ {options}");
+        Assert.Contains("shop/Password", said, StringComparison.Ordinal);
+        Assert.Equal(prints, said.Contains("hunter", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task An_import_reviews_a_list_across_its_batches_and_limits_its_findings()
+    {
+        var list = string.Join(',', Enumerable.Repeat("\"lutra:jwe:a\"", 151));
+        await Node.ApplySettingsAsync("a/", $$"""{"List": [{{list}}]}""", SettingsMistakes.MalformedSecret);
         await File.WriteAllLinesAsync(file, Enumerable.Range(0, 150).Select(index => $$"""{"key":"a/List/{{index}}","value":""}"""));
         Assert.DoesNotContain("Note", await RunAsync(0, "import FILE --only-missing"), StringComparison.Ordinal);
-        foreach (var line in (string[])["import FILE --dry-run", "import FILE"])
-        {
-            Assert.EndsWith(
-                "beside the new ones: 'a/List/150'.\nNote: Notes like these that are not shown: 130.", await RunAsync(0, line),
-                StringComparison.Ordinal);
-        }
+        Assert.Matches(
+            "new ones: 'a/List/150'.\n130 more keys have the mistake plain-text.\n.*--allow plain-text,mixed-list$",
+            await RunAsync(2, "import FILE --overwrite"));
+        Assert.Equal(2, Node.Revision.Value);
     }
 
     [Fact]
@@ -226,6 +250,8 @@ public sealed class EverydayCommandTests : IAsyncLifetime
         await File.WriteAllTextAsync(file, """{"Mail": {"Host": "a"}}""");
         Assert.Contains("lutra apply", await RunAsync(2, "import FILE"), StringComparison.Ordinal);
         Assert.Contains("lutra apply", await RunAsync(2, "import FILE --prefix app/"), StringComparison.Ordinal);
+        await File.WriteAllTextAsync(file, """{"header":{"cluster_id":1,"revision":2},"kvs":[{"key":"YQ==","value":"Yg=="}]}""");
+        Assert.Contains("lutra import", await RunAsync(2, "apply FILE --prefix app/ --yes"), StringComparison.Ordinal);
         Assert.Contains("use --prefix 'app/'", await RunAsync(3, "get app/"), StringComparison.Ordinal);
         Assert.Contains("no option -f", await RunAsync(2, "apply -f FILE --prefix app/"), StringComparison.Ordinal);
         Assert.Contains("lutra lease revoke", await RunAsync(2, "unlock deploy"), StringComparison.Ordinal);
@@ -281,6 +307,21 @@ public sealed class EverydayCommandTests : IAsyncLifetime
         await RunAsync(0, "alarm clear");
         Assert.Equal("No alarm is active.", await RunAsync(0, "alarm list"));
         await RunAsync(0, "put a 2");
+    }
+
+    /// <param name="mistake">The kind for which the edit must first be refused.</param>
+    private async Task EditAsync(string key, string? mistake)
+    {
+        if (mistake is not null)
+        {
+            var before = Node.Revision;
+            var refusal = await RunAsync(2, $"edit {key}");
+            Directory.Delete(Path.GetDirectoryName(refusal.Split("kept in ")[1].Split('\n')[0])!, recursive: true);
+            Assert.Contains($"--allow {mistake}", refusal, StringComparison.Ordinal);
+            Assert.Equal(before, Node.Revision);
+        }
+
+        await RunAsync(0, mistake is null ? $"edit {key}" : $"edit {key} --allow {mistake}");
     }
 
     /// <returns>Standard output, followed by standard error.</returns>

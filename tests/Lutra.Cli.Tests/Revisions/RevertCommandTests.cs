@@ -24,7 +24,7 @@ public sealed class RevertCommandTests : IAsyncLifetime
         var to = $"{node.Node.Revision}";
         await node.Deploy.DeleteAsync(new DeleteOperation(KeyRange.Prefix("app/"u8.ToArray())));
         await node.Deploy.PutAsync("app/lock", "held");
-        await node.RunAsync(0, "put", "app/new", "bad", "--ttl", "600");
+        await node.RunAsync(0, "put", "app/new", "bad");
         var until = $"{node.Node.Revision}";
         await node.Alice.PutAsync("app/fixed", "hers");
         string[] revert = ["revert", "--to", to, "--prefix", "app/"];
@@ -38,7 +38,7 @@ public sealed class RevertCommandTests : IAsyncLifetime
         var damaged = node.Node.Revision;
         var plan = await node.RunAsync(1, [.. revert, "--until", until]);
         Assert.All(
-            ["refuse   app/fixed", $"restore  app/lock  (lease {lease})", "delete   app/new", "skip     app/session", "takes 1 key"],
+            ["refuse   app/fixed", $"restore  app/lock  (lease {lease})", "delete   app/new", "skip     app/session"],
             part => Assert.Contains(part, plan.Output, StringComparison.Ordinal));
         var listed = (await node.RunAsync(4, [.. revert, "--dry-run", "-o", "json"])).Output.TrimEnd().Split('\n');
         Assert.Equal(
@@ -51,6 +51,33 @@ public sealed class RevertCommandTests : IAsyncLifetime
         Assert.Equal(lease, (await node.Node.GetAsync("app/lock"))!.Lease);
         await node.RunAsync(0, [.. revert, "--drop-ended-leases", "--yes"]);
         Assert.Equal(["app/fixed=old", "app/lock=held", "app/session=old"], await node.ContentAsync());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_revert_leaves_locks_and_registrations_alone(bool isCompacted)
+    {
+        await node.Alice.PutAsync("app/url", "old");
+        await node.Node.PutExpiringAsync("app/web1", "then", TimeSpan.FromHours(1));
+        var former = await node.Node.Locks.AcquireAsync("app/lock");
+        string[] revert = ["revert", "--to", $"{node.Node.Revision}", "--prefix", "app/", "--drop-ended-leases", "--yes"];
+        await former.DisposeAsync();
+        await using var held = await node.Node.Locks.AcquireAsync("app/lock");
+        await node.Node.PutExpiringAsync("app/web1", "now", TimeSpan.FromHours(1));
+        await node.Node.PutExpiringAsync("app/web2", "now", TimeSpan.FromHours(1));
+        var expected = await node.ContentAsync();
+        await node.Deploy.PutAsync("app/url", "bad");
+        if (isCompacted)
+            await node.CompactAsync();
+        revert = isCompacted ? [.. revert, "--from-backup", node.Backup] : revert;
+
+        Assert.Contains("Left 4 keys with a lease alone", (await node.RunAsync(0, revert)).Output, StringComparison.Ordinal);
+        Assert.Equal(expected, await node.ContentAsync());
+
+        // Data that stays under a lease does not come back, which a script must learn.
+        await node.Node.PutExpiringAsync("app/url", "bad", TimeSpan.FromHours(1));
+        await node.RunAsync(4, revert);
     }
 
     [Fact]

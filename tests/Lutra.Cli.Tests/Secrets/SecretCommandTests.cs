@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using Lutra.Abstractions.Documents;
 using Lutra.Cli.Commands.Secrets;
 using Lutra.Cli.Tests.BadInput;
-using Lutra.Extensions.Hosting.Secrets;
 
 namespace Lutra.Cli.Tests.Secrets;
 
@@ -46,7 +46,7 @@ public sealed class SecretCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>
     [InlineData("a: !hunter2", "@settings a", "Line 1")]
     [InlineData("a: *hunter2", "@settings a", "Line 1")]
     [InlineData("a: lutra:jwe:hunter2", "@settings a", "damaged")]
-    [InlineData("a: &p hunter2\n*p : b", "@settings a", "other settings")]
+    [InlineData("a: &p hunter2\nc: *p\n*p : b", "@settings a", "other settings")]
     public async Task A_mistake_changes_nothing_and_quotes_no_value(string text, string arguments, string message)
     {
         await File.WriteAllTextAsync(keys.PathOf("settings"), text);
@@ -74,11 +74,12 @@ public sealed class SecretCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>
     [InlineData("a: &p hunter2\nb: *p", false)]
     [InlineData("a: '' # c", false)]
     [InlineData("a:\n# c", false)]
-    public async Task A_password_that_is_read_as_a_comment_or_an_anchor_is_reported(string text, bool staysReadable)
+    [InlineData("a: # set in CI", false)]
+    public async Task A_password_that_is_read_as_a_comment_or_an_anchor_is_refused(string text, bool staysReadable)
     {
         await File.WriteAllTextAsync(keys.PathOf("settings"), text);
-        var errors = await RunAsync(0, "encrypt @settings a --public-key-file @old.pub");
-        Assert.Equal(staysReadable, errors.Contains("stays readable", StringComparison.Ordinal));
+        var errors = await RunAsync(staysReadable ? 2 : 0, "encrypt @settings a --public-key-file @old.pub");
+        Assert.Equal(staysReadable, errors.Contains("stay readable", StringComparison.Ordinal));
         Assert.DoesNotContain("hunter2", errors, StringComparison.Ordinal);
     }
 
@@ -97,24 +98,43 @@ public sealed class SecretCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>
     }
 
     [Fact]
-    public async Task Apply_can_refuse_a_forgotten_encrypt_and_a_truncated_secret()
+    public async Task Apply_refuses_a_forgotten_encrypt_and_a_truncated_secret_but_not_a_rotation()
     {
         await using var served = await ServedNode.StartAsync();
         var secret = keys.Encrypt("hunter1");
-        for (var length = SecretValue.Marker.Length; length < secret.Length; length++)
-            Assert.True(SecretValue.IsMalformed(secret[..length]));
+        for (var length = SecretForm.Marker.Length; length < secret.Length; length++)
+            Assert.Null(SecretForm.KeyIdOf(secret[..length]));
         await ApplyAsync(0, $"Db: {{P: '{keys.Encrypt("hunter0")}'}}", "--check-secrets --yes");
         await ApplyAsync(0, $"Db: {{P: '{secret}', Host: a}}", "--check-secrets --yes");
         foreach (var text in (string[])["Db: {P: hunter2}", "DB__P=hunter2", "Db:\n  P: #hunter2", $"New: {secret[..^4]}"])
         {
             foreach (var mode in (string[])["--dry-run --show-values", "--yes -o json"])
-                Assert.DoesNotContain("hunter2", await ApplyAsync(2, text, $"--check-secrets {mode}"), StringComparison.Ordinal);
+                Assert.DoesNotContain("hunter2", await ApplyAsync(2, text, mode), StringComparison.Ordinal);
         }
 
         Assert.Equal(secret, (await served.Node.GetAsync("shop/Db/P"))!.Text());
-        var rotated = await ApplyAsync(0, $"Db: {{P: '{keys.Encrypt("hunter1", "new.pub")}'}}", "--check-secrets --yes");
-        Assert.Contains("Line 1: 'shop/Db/P' is encrypted for another key", rotated, StringComparison.Ordinal);
-        Assert.Contains("is plain text", await ApplyAsync(0, "Db: {P: hunter2}", "--yes"), StringComparison.Ordinal);
+        await ApplyAsync(0, $"Db: {{P: '{secret}', Q: '{secret}', R: '{secret}'}}", "--yes");
+        var other = keys.Encrypt("hunter1", "new.pub");
+        var mixed = await ApplyAsync(2, $"Db: {{P: '{other}', Q: '{secret}'}}", "--yes --allow plain-text");
+        Assert.Matches("Line 1: 'shop/Db/P' is encrypted for a key(?s:.*)--allow other-key", mixed);
+
+        // The secrets that are in no file follow in a second step.
+        await ApplyAsync(0, $"Db: {{P: '{other}', Q: '{other}'}}", "--yes");
+        await ApplyAsync(0, $"Db: {{P: '{other}', Q: '{other}', R: '{other}'}}", "--yes");
+        await ApplyAsync(2, "Db: {P: hunter2}", "--yes --allow plain");
+        await ApplyAsync(0, "Db: {P: hunter2}", "--yes --allow other-key,plain-text");
+        await ApplyAsync(0, "Db: {Q: hunter2}", "--yes --check-secrets=false");
+
+        const string Plain = """{"Db": {"R": "hunter2"}}""";
+        var refused = await Assert.ThrowsAsync<LutraException>(() => served.Node.ApplySettingsAsync("shop", Plain).AsTask());
+        Assert.EndsWith("allow: SettingsMistakes.PlainText", refused.Message, StringComparison.Ordinal);
+        using var http = new HttpClient { BaseAddress = new Uri($"http://{served.Address}") };
+        using var body = new StringContent(Plain, Encoding.UTF8, "application/json");
+        Assert.False((await http.PutAsync(new Uri("config/shop", UriKind.Relative), body)).IsSuccessStatusCode);
+        Assert.True((await http.PutAsync(new Uri("config/shop?dry_run&allow=plain-text", UriKind.Relative), body)).IsSuccessStatusCode);
+        Assert.Equal(SettingsMistakes.PlainText, (await served.Node.PreviewSettingsAsync("shop", Plain)).Mistakes);
+        await served.Node.ApplySettingsAsync("shop", Plain, SettingsMistakes.PlainText);
+        Assert.Equal("hunter2", (await served.Node.GetAsync("shop/Db/R"))!.Text());
 
         async Task<string> ApplyAsync(int exit, string text, string options)
         {
@@ -129,7 +149,9 @@ public sealed class SecretCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>
     [Fact]
     public async Task A_new_key_is_private_and_is_never_overwritten()
     {
+        await File.WriteAllTextAsync(keys.PathOf(".gitignore"), "bin/");
         await RunAsync(0, "keygen @shop");
+        Assert.Equal("bin/\n*.key\n", await File.ReadAllTextAsync(keys.PathOf(".gitignore")));
         var secret = keys.Encrypt("hunter2", "shop.pub");
         await RunAsync(2, "keygen @shop");
         Assert.Equal("hunter2", keys.Ring("shop.key").Decrypt("a", secret));

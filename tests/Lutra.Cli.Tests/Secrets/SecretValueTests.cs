@@ -1,3 +1,4 @@
+using Lutra.Abstractions.Documents;
 using Lutra.Extensions.Hosting.Secrets;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
@@ -21,7 +22,7 @@ public sealed class SecretValueTests(KeyPairs keys) : IClassFixture<KeyPairs>
     [Fact]
     public void A_jwe_without_the_marker_is_an_ordinary_value()
     {
-        var foreign = keys.Encrypt("hunter2")[SecretValue.Marker.Length..];
+        var foreign = keys.Encrypt("hunter2")[SecretForm.Marker.Length..];
         Assert.Equal(foreign, keys.Ring("old.key").Decrypt("a", foreign));
     }
 
@@ -30,7 +31,7 @@ public sealed class SecretValueTests(KeyPairs keys) : IClassFixture<KeyPairs>
     public void Every_truncation_and_changed_character_is_refused()
     {
         var (secret, ring) = (keys.Encrypt("hunter2"), keys.Ring("old.key"));
-        for (var at = SecretValue.Marker.Length; at < secret.Length; at++)
+        for (var at = SecretForm.Marker.Length; at < secret.Length; at++)
         {
             AssertRefused(ring, secret[..at]);
 
@@ -45,7 +46,7 @@ public sealed class SecretValueTests(KeyPairs keys) : IClassFixture<KeyPairs>
     [InlineData("""{"alg":1,"enc":{},"kid":[],"zip":null}""")]
     [InlineData("""{"alg":"RSA-OAEP","enc":"A256CBC-HS512","kid":"\ud800"}""")]
     public void A_malformed_header_is_refused(string header) =>
-        AssertRefused(keys.Ring("old.key"), $"{SecretValue.Marker}{Base64UrlEncoder.Encode(header)}.AAAA.AAAA.AAAA.AAAA");
+        AssertRefused(keys.Ring("old.key"), $"{SecretForm.Marker}{Base64UrlEncoder.Encode(header)}.AAAA.AAAA.AAAA.AAAA");
 
     [Theory]
     [InlineData("RSA1_5", "A256CBC-HS512", null)]
@@ -57,7 +58,7 @@ public sealed class SecretValueTests(KeyPairs keys) : IClassFixture<KeyPairs>
         var token = compression is null
             ? new JsonWebTokenHandler().EncryptToken("hunter2", credentials)
             : new JsonWebTokenHandler().EncryptToken("hunter2", credentials, compression);
-        AssertRefused(keys.Ring("old.key"), SecretValue.Marker + token);
+        AssertRefused(keys.Ring("old.key"), SecretForm.Marker + token);
     }
 
     [Fact]

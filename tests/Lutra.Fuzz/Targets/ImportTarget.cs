@@ -1,5 +1,5 @@
 using System.Text;
-using Lutra.Cli.Commands.Transfer;
+using Lutra.Server.Copies;
 
 namespace Lutra.Fuzz.Targets;
 

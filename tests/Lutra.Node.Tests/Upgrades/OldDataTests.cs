@@ -161,7 +161,7 @@ public sealed class OldDataTests : IDisposable
         {
             string? name = null;
             var range = KeyRange.Prefix("name"u8.ToArray());
-            backup.Export(new RestoreRequest { Revision = revision }, range, folder, found => name = found.Single().Text());
+            backup.Export(new RestoreRequest { Revision = revision }, range, folder, (found, _) => name = found.Single().Text());
             return name;
         }
     }

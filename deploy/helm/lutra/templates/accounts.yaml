@@ -50,9 +50,7 @@ spec:
             - /accounts/access.json
             - --yes
             - --timeout=2m
-            {{- if .Values.auth.prune }}
-            - --prune
-            {{- end }}
+            - --prune={{ .Values.auth.prune | default false }}
             {{- range until (int .Values.replicas) }}
             - --endpoints={{ include "lutra.scheme" $ }}://{{ $name }}-{{ . }}.{{ include "lutra.podDomain" $ }}:2379
             {{- end }}

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Lutra.Cli.Commands.Transfer;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
+using Lutra.Server.Copies;
 
 namespace Lutra.Cli.Commands.Backup;
 
@@ -23,18 +24,17 @@ internal sealed class BackupExportCommand : ArchiveCommand
 
     protected override ExitCode RunOnBackup(ParseResult parsed, ResultWriter writer)
     {
-        var (request, wanted, count) = (point.Of(parsed, TimelineOf(parsed)), range.Of(parsed), 0L);
+        var (request, wanted, exporter) = (point.Of(parsed, TimelineOf(parsed)), range.Of(parsed), (Exporter?)null);
+        var path = parsed.GetRequiredValue(file);
         var at = With(parsed, tools => tools.Export(request, wanted, parsed.GetValue(workDirectory) ?? Path.GetTempPath(), Write));
-        ErrorOutput.Hint($"{Plural.Of(count, "key")} of {at}.");
+        ExportFile.Report(exporter!, $"of {at}");
         return ExitCode.Ok;
 
-        void Write(IEnumerable<KeyValue> keys) => ExportFile.WriteAsync(parsed.GetRequiredValue(file), async output =>
+        void Write(IEnumerable<KeyValue> keys, Func<long, long?> ttlOf) => ExportFile.WriteAsync(path, async output =>
         {
+            exporter = new Exporter((lease, _) => Task.FromResult(ttlOf(lease)));
             foreach (var each in keys)
-            {
-                await output.WriteLineAsync(ExportLine.Write(each));
-                count++;
-            }
+                await exporter.WriteAsync([each], output, CancellationToken.None);
         }).GetAwaiter().GetResult();
     }
 }

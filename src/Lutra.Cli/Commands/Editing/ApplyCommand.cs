@@ -11,13 +11,11 @@ namespace Lutra.Cli.Commands.Editing;
 
 internal sealed class ApplyCommand : ClientCommand
 {
-    private readonly Argument<string> file = new("file") { Description = "A JSON, YAML or .env file; - is standard input" };
-    private readonly Option<string> prefix = new("--prefix")
-    {
-        Description = "Where the keys go, such as shop/; a missing / is added [required]",
-        Required = true,
-    };
+    private const SettingsMistakes OfSecrets = SettingsMistakes.PlainText | SettingsMistakes.MalformedSecret | SettingsMistakes.OtherKey;
 
+    private readonly Argument<string> file = new("file") { Description = "A JSON, YAML or .env file; - is standard input" };
+    private readonly Option<string?> prefix = new("--prefix") { Description = "Where the keys go, such as shop/; a missing / is added" };
+    private readonly Option<bool> all = new("--all") { Description = "Instead of --prefix: all keys of the store are the settings" };
     private readonly Option<DocumentFormat?> format = new("--format")
     {
         Description = "The format of the file [default: by its name, or else by its content]",
@@ -32,52 +30,54 @@ internal sealed class ApplyCommand : ClientCommand
     private readonly ShowValuesOption showValues = new();
     private readonly Option<bool> checkSecrets = new("--check-secrets")
     {
-        Description = "Fail, also in a dry run, if a plain value would replace a secret or a secret is malformed",
+        Description = "With =false: allow all mistakes that concern secrets",
+        DefaultValueFactory = _ => true,
     };
+
+    private readonly AllowOption allow = new();
 
     public ApplyCommand()
         : base("apply", "Makes a prefix match a JSON, YAML or .env file")
     {
         Add(file);
         Add(prefix);
+        Add(all);
         Add(format);
         Add(prune);
         confirmation.AddTo(this);
         Add(showValues);
+        Add(allow);
         Add(checkSecrets);
     }
 
     protected override async Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
-        // After an empty shell variable, the parser would take the next option for the prefix.
-        if (parsed.GetRequiredValue(prefix) is var given && this.FindOption(given) is not null)
-            throw new LutraException(LutraError.InvalidArgument, $"--prefix needs a value, but is followed by {given}.");
-
+        var given = (parsed.GetValue(prefix), parsed.GetValue(all)) switch
+        {
+            ({ Length: > 0 } folder, false) => folder,
+            (null, true) => "",
+            ("", false) => throw new UsageException("--prefix is empty. To write to the root of the store, use --all instead."),
+            _ => throw new UsageException("Specify either --prefix, such as --prefix shop/, or --all."),
+        };
+        var allowed = allow.Of(parsed) | (parsed.GetValue(checkSecrets) ? SettingsMistakes.None : OfSecrets);
         var document = await DocumentFile.ReadAsync(parsed.GetRequiredValue(file), parsed.GetValue(format), cancellationToken);
         var plan = await SettingsPreview.CreateAsync(client, given, document, parsed.GetValue(prune), cancellationToken);
 
-        // This comes before the preview, which could show the plain value.
-        var review = ChangeReview.Of(document, SettingNames.Folder(given), plan.Changes, plan.Kept);
-        if (review.DamagesSecrets && parsed.GetValue(checkSecrets))
-        {
-            foreach (var note in review.Notes)
-                ErrorOutput.Write(note);
-            ErrorOutput.Hint("Nothing was written. Encrypt the plain values with: lutra secret encrypt");
-            return ExitCode.Usage;
-        }
+        // This comes before the preview, which could show a plain password.
+        plan.Review.Require(allowed, AllowOption.Advice);
 
         // Standard output has only JSON, if that was asked for.
         var text = writer.IsJson ? Console.Error : Console.Out;
         var changes = plan.Changes.Select(change => PreviewedChange.Of(change, showValues.Masks(parsed) ? NameOf(change, given) : null));
         ChangePreview.Write(text, changes, plan.Unchanged, confirmation.IsDryRun(parsed), showValues.Of(parsed));
-        foreach (var note in review.Notes.Concat(NotesOf(plan, document, CanUndo(client))))
+        foreach (var note in NotesOf(plan, document, CanUndo(client)))
             ErrorOutput.Note(note);
 
         var writes = plan.Changes.Count > 0 && !confirmation.IsDryRun(parsed);
         if (writes && !await confirmation.GetAsync(parsed, $"Apply {Plural.Of(plan.Changes.Count, "change")}?", cancellationToken))
             return ExitCode.Error;
-        if ((writes ? await WriteAsync(plan, cancellationToken) : plan.Revision) is not { } revision)
+        if ((writes ? await WriteAsync(plan, allowed, cancellationToken) : plan.Revision) is not { } revision)
         {
             var folder = SettingNames.Quote(SettingNames.Folder(given));
             ErrorOutput.Write($"Keys under {folder} changed meanwhile. Nothing was written; apply it again.");
@@ -88,18 +88,18 @@ internal sealed class ApplyCommand : ClientCommand
         if (writes)
             await text.WriteLineAsync($"Applied as revision {revision}.{advice}");
         if (writer.IsJson)
-            ResultWriter.Json(ChangePreview.JsonOf(plan.Changes, plan.Unchanged, revision, writes));
+            ResultWriter.Json(ChangePreview.JsonOf(changes, plan.Unchanged, revision, writes));
         return ExitCode.Ok;
     }
 
     private static string NameOf(KeyDifference change, string prefix) =>
         SecretMask.NameWithin(SettingNames.Folder(prefix), (change.After ?? change.Before)!.KeyText());
 
-    private static async Task<Revision?> WriteAsync(SettingsPreview plan, CancellationToken cancellationToken)
+    private static async Task<Revision?> WriteAsync(SettingsPreview plan, SettingsMistakes allowed, CancellationToken cancellationToken)
     {
         try
         {
-            return await plan.TryApplyAsync(cancellationToken);
+            return await plan.TryApplyAsync(allowed, cancellationToken);
         }
         catch (LutraException refused) when (refused.Error == LutraError.TooLarge)
         {

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text;
+using System.Text.Json.Nodes;
 using Lutra.Abstractions.Values;
 using Lutra.Cli.Client;
 using Lutra.Cli.Documents;
@@ -16,7 +17,13 @@ internal sealed class CopyCommand : ClientCommand
     private readonly Argument<string> target = new("target") { Description = "The new name, or the folder that receives the keys" };
     private readonly Option<bool> isPrefix = new("--prefix") { Description = "Take both names as prefixes, even without / or :" };
     private readonly Option<bool> overwrite = new("--overwrite") { Description = "Replace keys that exist with another value" };
-    private readonly Option<bool> onlyMissing = new("--only-missing") { Description = "Leave keys that exist as they are" };
+    private readonly Option<bool> onlyMissing = new("--only-missing")
+    {
+        Description = "Leave keys that exist as they are, and add none that would change a list, a shape or a spelling",
+    };
+
+    private readonly BeyondFolderOption beyondFolder = new();
+    private readonly AllowOption allow = new();
     private readonly Confirmation confirmation = new("List every change");
     private readonly ShowValuesOption showValues = new();
     private readonly bool moves;
@@ -29,8 +36,8 @@ internal sealed class CopyCommand : ClientCommand
         Add(target);
         Add(isPrefix);
         Add(overwrite);
-        if (!moves)
-            Add(onlyMissing);
+        Add(moves ? beyondFolder : onlyMissing);
+        Add(allow);
         confirmation.AddTo(this);
         Add(showValues);
     }
@@ -46,9 +53,17 @@ internal sealed class CopyCommand : ClientCommand
             Moves = moves,
             OnlyMissing = parsed.GetValue(onlyMissing),
         };
+        var allowed = allow.Of(parsed);
+        if (moves && names.IsPrefix && beyondFolder.GuardOf(parsed, names.From) is { } guard)
+            await guard.CheckAsync(client, cancellationToken);
         var plan = await CopyPlan.CreateAsync(client, request, Revision.None, cancellationToken);
         if (plan.SourceKeys == 0)
             throw new LutraException(LutraError.KeyNotFound, names.DescribeMissing(names.From));
+
+        // This comes before the preview, which could show a plain password.
+        var mayReplace = plan.Overwritten == 0 || parsed.GetValue(overwrite);
+        if (mayReplace)
+            plan.Review.Require(allowed, AllowOption.Advice);
 
         // Standard output has only JSON, if that was asked for.
         var text = writer.IsJson ? Console.Error : Console.Out;
@@ -57,7 +72,7 @@ internal sealed class CopyCommand : ClientCommand
         ChangePreview.Write(text, changes, plan.Unchanged, isDryRun, showValues.Of(parsed));
         foreach (var note in plan.Notes)
             ErrorOutput.Note(note);
-        if (plan.Overwritten > 0 && !parsed.GetValue(overwrite))
+        if (!mayReplace)
         {
             ErrorOutput.Write($"This would replace {Plural.Of(plan.Overwritten, "key")}, which needs --overwrite. Nothing was written.");
             if (!moves)
@@ -69,7 +84,7 @@ internal sealed class CopyCommand : ClientCommand
         var question = $"{(moves ? "Move" : "Copy")} {ShellWord.Quote(names.From)} to {ShellWord.Quote(names.To)}?";
         if (writes && !await confirmation.GetAsync(parsed, question, cancellationToken))
             return ExitCode.Error;
-        if ((writes ? await plan.TryApplyAsync(parsed.GetValue(overwrite), cancellationToken) : plan.Revision) is not { } revision)
+        if ((writes ? await plan.TryApplyAsync(mayReplace, allowed, cancellationToken) : plan.Revision) is not { } revision)
         {
             ErrorOutput.Write("Some of these keys changed meanwhile. Nothing was written; run the command again.");
             return ExitCode.CompareFailed;
@@ -79,7 +94,13 @@ internal sealed class CopyCommand : ClientCommand
         if (writes)
             await text.WriteLineAsync($"{(moves ? "Moved" : "Copied")} as revision {revision}.{advice}");
         if (writer.IsJson)
-            ResultWriter.Json(ChangePreview.JsonOf(plan.Changes, plan.Unchanged, revision, writes));
+        {
+            var json = ChangePreview.JsonOf(changes, plan.Unchanged, revision, writes);
+            if (request.OnlyMissing)
+                json["left_out"] = new JsonArray([.. plan.LeftOut.Select(name => (JsonNode)name)]);
+            ResultWriter.Json(json);
+        }
+
         return ExitCode.Ok;
     }
 

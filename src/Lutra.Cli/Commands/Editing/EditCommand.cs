@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.ComponentModel;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Unicode;
+using Lutra.Abstractions.Documents;
 using Lutra.Abstractions.Transactions;
 using Lutra.Cli.Client;
 using Lutra.Cli.Documents;
@@ -16,21 +16,20 @@ internal sealed class EditCommand : ClientCommand
 {
     private const int ChangedLinesShown = 40;
 
-    private static readonly JsonDocumentOptions AsInSettingsFiles = new()
-    {
-        CommentHandling = JsonCommentHandling.Skip,
-        AllowTrailingCommas = true,
-    };
-
     private readonly Argument<string> key = new("key") { Description = "The key; it is created if it does not exist" };
+    private readonly AllowOption allow = new();
 
     public EditCommand()
-        : base("edit", "Opens the value of a key in your editor") => Add(key);
+        : base("edit", "Opens the value of a key in your editor")
+    {
+        Add(key);
+        Add(allow);
+    }
 
     protected override async Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
-        var (name, editor) = (parsed.GetRequiredValue(key), Editor.Find());
+        var (name, allowed, editor) = (parsed.GetRequiredValue(key), allow.Of(parsed), Editor.Find());
         var before = await ReadAsync(client, name, cancellationToken);
         var (folder, hasUnsavedText) = ((DirectoryInfo?)null, false);
         try
@@ -48,7 +47,7 @@ internal sealed class EditCommand : ClientCommand
                 return Report(writer, before.ModRevision, hasChanged: false);
             var view = writer.IsTable ? DiffView.OnTerminal(ChangedLinesShown, option: null) : null;
             view?.Write("Your change:", name, before.Value.Span, after);
-            if (!await ConfirmAsync(client, before, after, cancellationToken))
+            if (!await ConfirmAsync(client, before, after, allowed, cancellationToken))
                 return Fail(ExitCode.Error, "Nothing was saved.");
 
             var put = new PutOperation(before.Key, after, before.Lease);
@@ -62,6 +61,11 @@ internal sealed class EditCommand : ClientCommand
 
             hasUnsavedText = false;
             return Report(writer, revision, hasChanged: true);
+        }
+        catch (LutraException refusal)
+        {
+            // The reason comes before the place of the text.
+            return ErrorOutput.Report(refusal);
         }
         catch (Win32Exception fault)
         {
@@ -95,47 +99,20 @@ internal sealed class EditCommand : ClientCommand
         };
     }
 
-    // A script cannot answer, so it only gets the notes.
-    private static async Task<bool> ConfirmAsync(ILutraClient client, KeyValue before, byte[] after, CancellationToken cancellationToken)
+    /// <summary>On a terminal, the answer to a question allows the mistakes. A script cannot answer, so they stop it.</summary>
+    private static async Task<bool> ConfirmAsync(
+        ILutraClient client, KeyValue before, byte[] after, SettingsMistakes allowed, CancellationToken cancellationToken)
     {
-        var edited = before with { Value = after };
-        ReviewedKey[] written = [ReviewedKey.Of(edited)];
-        var review = ChangeReview.Of(written, [ReviewedKey.Of(before)], kept: []);
-        if (before.Version == 0)
-            review.CheckSpellings(written, await StoredNames.BesideAsync(client, written, cancellationToken));
-        List<string> notes = [.. review.Notes];
-        if (SyntaxNoteOf(before.KeyText(), before.Text().TrimStart('\ufeff'), edited.Text().TrimStart('\ufeff')) is { } syntax)
-            notes.Add(syntax);
-        notes.ForEach(ErrorOutput.Note);
-        var asks = notes.Count > 0 && !Console.IsInputRedirected && !Console.IsOutputRedirected;
-        return !asks || await Confirmation.AskAsync("Save it anyway?", cancellationToken);
-    }
-
-    private static string? SyntaxNoteOf(string name, string before, string after)
-    {
-        var wasYaml = Path.GetExtension(name) is ".yaml" or ".yml" && YamlSyntax.FindFault(before) is null;
-        if (wasYaml && YamlSyntax.FindFault(after) is { } yamlFault)
-            return $"your text is not valid YAML. {ResultWriter.Text(yamlFault)}";
-        if (before.TrimStart() is not ['{' or '[' or '/', ..] || JsonFaultOf(before, AsInSettingsFiles) is not null)
-            return null;
-        if (JsonFaultOf(after, AsInSettingsFiles) is { } fault)
-            return $"the value was valid JSON, and your text is not. {fault}";
-        return JsonFaultOf(before, default) is null && JsonFaultOf(after, default) is { } extension
-            ? $"the value was strict JSON, and your text is not. Many programs refuse comments and trailing commas. {extension}"
-            : null;
-    }
-
-    private static string? JsonFaultOf(string json, JsonDocumentOptions options)
-    {
-        try
-        {
-            using var parsed = JsonDocument.Parse(json, options);
-            return null;
-        }
-        catch (JsonException invalid)
-        {
-            return $"See line {invalid.LineNumber + 1}.";
-        }
+        var edit = new KeyDifference(before.Version == 0 ? null : before, before with { Value = after });
+        var review = await EditReview.OfKeyAsync(client, edit, cancellationToken);
+        new EditReview(YamlSyntax.FindFault).CheckSyntax(review, edit);
+        if (Console.IsInputRedirected || Console.IsOutputRedirected)
+            review.Require(allowed, AllowOption.Advice);
+        var refused = review.Found & ~allowed;
+        foreach (var mistake in review.Mistakes.Where(mistake => refused.HasFlag(mistake.Kind)))
+            ErrorOutput.Write(mistake.Text);
+        return refused == SettingsMistakes.None
+            || await Confirmation.AskAsync($"Allow {MistakeNames.Of(refused)}, and save it anyway?", cancellationToken);
     }
 
     // The extension selects the editor's syntax highlighting.

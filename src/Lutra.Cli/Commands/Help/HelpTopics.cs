@@ -88,18 +88,18 @@ internal static class HelpTopics
             + "their history stays with the old name. Locks and state machines cannot be moved."),
         ["edit"] = new(
             ["lutra edit nginx/site.conf", "EDITOR='code --wait' lutra edit shop/rules.json"],
-            "0 saved, or unchanged; 1 the editor failed; 4 the key was changed meanwhile; 5 not done; 6 denied; 7 unknown.",
+            "0 saved, or unchanged; 1 the editor failed; 2 a mistake; 4 the key was changed meanwhile; 5 not done; 6 denied; 7 unknown.",
             "Runs VISUAL, or EDITOR, or vi (on Windows, notepad). Saves only if nobody has changed the key meanwhile; otherwise your "
             + "text stays in a file. The key keeps its lease. A final line break is kept only if the value had one."),
         ["apply"] = new(
             [
                 "lutra apply appsettings.json --prefix shop/    # shows the difference and asks",
-                "lutra apply shop.yaml --prefix shop/ --prune --check-secrets --yes",
+                "lutra apply shop.yaml --prefix shop/ --prune --yes",
                 "lutra apply .env --prefix shop/ --dry-run",
                 "lutra get --prefix shop/ --format json | lutra apply - --prefix test/ --yes",
             ],
-            "0 done, nothing differs, or a dry run; 1 not confirmed; 2 invalid or too large; 4 the prefix was changed meanwhile; "
-            + "5 not done; 6 denied; 7 unknown: apply it again.",
+            "0 done, nothing differs, or a dry run; 1 not confirmed; 2 invalid, too large, or a mistake; 4 the prefix was changed "
+            + "meanwhile; 5 not done; 6 denied; 7 unknown: apply it again.",
             """
             Writes the keys that differ, as one revision or not at all, which lutra undo takes back. A file can have 4,096 keys.
 
@@ -131,7 +131,7 @@ internal static class HelpTopics
             ],
             "0 the compares succeeded; 4 a compare failed and the --else operations ran; 2, 5 and 7 as for other writes.",
             "Options may be repeated. Compares: exists KEY, missing KEY, and value|version|revision|created|lease KEY =|!=|<|> VALUE. Operations: put KEY VALUE, get KEY, "
-            + "del KEY, keys PREFIX, del-prefix PREFIX."),
+            + "del KEY, keys PREFIX, del-prefix PREFIX, del-all."),
         ["watch"] = JobTopics.Watch,
         ["lock"] = JobTopics.Lock,
         ["run"] = JobTopics.Run,
@@ -161,9 +161,9 @@ internal static class HelpTopics
             ],
             "0 done, or nothing differs; 1 not confirmed, compacted, or the backup cannot be read; 2 invalid command line; 4 some keys "
             + "were refused or skipped; 5 not finished; 6 denied; 7 unknown.",
-            "Restores the keys that were overwritten or deleted since, and deletes those that were created. A write after the plan wins. "
-            + "More than 8,192 keys or 1.5 MiB are written in batches, and the plan says how to resume. "
-            + "A state machine is taken back as a whole if the prefix is exactly its own, and is otherwise left out."),
+            "Restores the keys that were overwritten or deleted since, and deletes those that were created. A write after the plan wins, "
+            + "and keys with a lease are left alone. More than 8,192 keys or 1.5 MiB are written in batches, and the plan says how to "
+            + "resume. A state machine is taken back as a whole if the prefix is exactly its own, and is otherwise left out."),
         ["compact"] = new(
             ["lutra compact 1200", "lutra compact --keep 1000"],
             "0 done; 1 the revision is already compacted, or in the future; 5 not done; 7 unknown.",
@@ -230,7 +230,10 @@ internal static class HelpTopics
         ["role add"] = new(["lutra role add readers"], Admin),
         ["role delete"] = new(["lutra role delete readers"], Admin),
         ["role grant-permission"] = new(
-            ["lutra role grant-permission readers read --prefix config/", "lutra role grant-permission admins readwrite --prefix \"\"", "lutra role grant-permission one write counter"],
+            [
+                "lutra role grant-permission readers read --prefix config/", "lutra role grant-permission admins readwrite --all",
+                "lutra role grant-permission one write counter",
+            ],
             Admin),
         ["role revoke-permission"] = new(["lutra role revoke-permission readers --prefix config/"], Admin),
         ["role get"] = new(["lutra role get readers"], Admin),
@@ -239,14 +242,16 @@ internal static class HelpTopics
             ["lutra shell", "lutra shell localhost:8080,localhost:8081,localhost:8082", "echo 'put name otter' | lutra shell", "lutra shell < commands.txt"],
             "that of the first failed command, or 0.",
             "help lists the commands, help put explains one. Tab completes, arrow keys browse the history, Ctrl+C cancels a command, Ctrl+D quits. In a script, lines that begin with # are comments, and errors name their line."),
-        ["export"] = new(["lutra export all.jsonl", "lutra export --prefix user/ | gzip > users.jsonl.gz"], Reads, "One line per key, all at the same revision."),
+        ["export"] = new(
+            ["lutra export all.jsonl", "lutra export --prefix user/ | gzip > users.jsonl.gz"], Reads,
+            "One line per key, all at the same revision, without locks."),
         ["import"] = new(
             ["lutra import all.jsonl", "zcat users.jsonl.gz | lutra import", "lutra import all.jsonl --from-line 5001", "lutra import --from-etcd localhost:2379 --endpoints localhost:8001", "lutra import --from-etcd old:2379 --prefix app/ --into-prefix copy/", "lutra import --from-etcd old:2379 --overwrite"],
-            "0 done; 1 --from-etcd would overwrite keys; 2 a line is invalid; 5 not done; 7 unknown. "
-            + "The message names the line; all lines before it are imported.",
+            "0 done; 1 --from-etcd would overwrite keys; 2 an invalid line, or a mistake; 4 --overwrite or --only-missing is needed, or a "
+            + "state machine was left out; 5 not done; 7 unknown: import it again.",
             "Reads lines of JSON objects, JSON arrays, and the output of etcdctl get -w json, also compressed with gzip. "
-            + "Existing keys are overwritten. For a settings file, use lutra apply. "
-            + "--from-line, --only-missing and --dry-run apply only to files."),
+            + "Nothing is written until the whole file has been checked. For a settings file, use lutra apply. "
+            + "--from-line, --only-missing, --allow and --dry-run apply only to files."),
         ["follow"] = new(["lutra follow status", "lutra follow takeover"]),
         ["follow status"] = new(
             ["lutra follow status", "lutra follow status -o json"],

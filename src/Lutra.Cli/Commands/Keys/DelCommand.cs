@@ -14,6 +14,7 @@ internal sealed class DelCommand : ClientCommand
     private static readonly TimeSpan RangeTimeout = TimeSpan.FromMinutes(10);
 
     private readonly KeySelection keys = new(KeyForms.KeyArgument | KeyForms.Range, isRequired: true);
+    private readonly BeyondFolderOption beyondFolder = new();
     private readonly Confirmation confirmation = new("Count the keys, show the first ones", "Delete a range without confirmation");
 
     private DelCommand()
@@ -22,6 +23,7 @@ internal sealed class DelCommand : ClientCommand
         Aliases.Add("delete");
         Aliases.Add("rm");
         keys.AddTo(this);
+        Add(beyondFolder);
         confirmation.AddTo(this);
     }
 
@@ -30,7 +32,9 @@ internal sealed class DelCommand : ClientCommand
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
         var what = keys.Of(parsed, notesFolder: false);
-        var hasEmptyBound = keys.NoteEmpty(parsed, "deletes");
+        keys.RefuseEmpty(parsed);
+        if (beyondFolder.GuardOf(parsed, keys.PrefixOf(parsed)) is { } guard)
+            await guard.CheckAsync(client, cancellationToken);
         if (confirmation.IsDryRun(parsed))
             return ExitCodeOf(parsed, await PreviewAsync(client, what, keys.Describe(parsed), writer, cancellationToken));
         if (!what.IsSingleKey && !confirmation.IsGiven(parsed))
@@ -45,7 +49,7 @@ internal sealed class DelCommand : ClientCommand
             ResultWriter.Json(new JsonObject { ["deleted"] = done.Deleted, ["revision"] = done.Revision.Value });
         else
             Console.Out.WriteLine(done.Deleted);
-        if (!what.IsSingleKey && done.Deleted > 0 && (writer.IsTable || hasEmptyBound) && CanUndo(client))
+        if (!what.IsSingleKey && done.Deleted > 0 && (writer.IsTable || what == KeyRange.All) && CanUndo(client))
             ErrorOutput.Hint($"To get the keys back: lutra undo {done.Revision}");
         return ExitCodeOf(parsed, done.Deleted);
     }

@@ -45,6 +45,8 @@ internal sealed class GetCommand : ClientCommand
             throw new UsageException("--format writes a whole prefix, and cannot be combined with --limit.");
         if (asFile is not null && start is null)
             throw new UsageException("--format needs --prefix. For one key as JSON, use -o json.");
+        if (asFile is not null)
+            keys.RefuseEmpty(parsed);
         if (asFile is not (null or DocumentFormat.Json) && writer.IsJson)
             throw new UsageException("--format and -o json ask for different formats.");
         if (parsed.GetValue(typed) && asFile != DocumentFormat.Json)

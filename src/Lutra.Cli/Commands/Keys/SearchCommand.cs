@@ -16,7 +16,7 @@ internal sealed class SearchCommand : ClientCommand
     private const int FirstPageKeys = 16;
     private const int PageKeysMax = 64;
 
-    private readonly Argument<string> text = new("text") { Description = "What to find, in any case of its ASCII letters" };
+    private readonly Argument<string> text = new("text") { Description = "What to find, in any case, and also where JSON has escaped it" };
     private readonly KeySelection keys = new(KeyForms.Range);
     private readonly ShowValuesOption values = new() { Description = "Show the matches, without masks [default: masked, on a terminal]" };
     private readonly LocalOption local = new();

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Client;
+using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Commands.Keys;
@@ -10,6 +11,7 @@ internal sealed class TxnCommand : ClientCommand
     private readonly Option<string[]> compares = new("--if") { Description = "A compare, such as: value name = otter, version lock = 0, exists a, missing a. All must succeed" };
     private readonly Option<string[]> then = new("--then") { Description = "An operation to run if all compares succeed: put name otter, get name, del name, keys prefix" };
     private readonly Option<string[]> otherwise = new("--else") { Description = "An operation to run if a compare fails" };
+    private readonly BeyondFolderOption beyondFolder = new();
 
     private TxnCommand()
         : base("txn", "Runs an atomic transaction with compares, reads and writes")
@@ -17,6 +19,7 @@ internal sealed class TxnCommand : ClientCommand
         Add(compares);
         Add(then);
         Add(otherwise);
+        Add(beyondFolder);
     }
 
     public static Command Create() => new TxnCommand();
@@ -27,6 +30,8 @@ internal sealed class TxnCommand : ClientCommand
             [.. (parsed.GetValue(compares) ?? []).Select(TransactionParser.Compare)],
             [.. (parsed.GetValue(then) ?? []).Select(TransactionParser.Operation)],
             [.. (parsed.GetValue(otherwise) ?? []).Select(TransactionParser.Operation)]);
+        if (!parsed.GetValue(beyondFolder))
+            await TransactionParser.GuardFoldersAsync(client, transaction, cancellationToken);
         var done = await client.TransactAsync(transaction, default, cancellationToken);
         if (writer.IsJson)
         {

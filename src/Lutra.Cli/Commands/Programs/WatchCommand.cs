@@ -40,6 +40,7 @@ internal sealed class WatchCommand : JobCommand
         if (HasCommand(parsed))
         {
             Refuse(parsed, "cannot be combined with a command", [.. keys.Bounds, at, previous, noPuts, noDeletes]);
+            keys.RefuseEmpty(parsed);
             var isPrefix = !range.IsSingleKey;
             var job = new WatchJob(client, keys.KeyOf(parsed) ?? keys.PrefixOf(parsed)!, isPrefix, input.Of(parsed, isPrefix));
             return await SuperviseAsync(parsed, "KEY", job.RunAsync);

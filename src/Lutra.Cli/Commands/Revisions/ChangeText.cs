@@ -31,7 +31,7 @@ internal static class ChangeText
     /// <summary>The beginning of a value, for people.</summary>
     public static string Short(KeyValue version) => Short(version, version.KeyText());
 
-    /// <inheritdoc cref="DiffView.Masked"/>
+    /// <inheritdoc cref="DiffView.Masked(KeyValue, string?)"/>
     public static string Short(KeyValue version, string? names)
     {
         var value = DiffView.Masked(version, names).Value.Span;

@@ -26,6 +26,7 @@ internal sealed class DiffCommand : ClientCommand
     private readonly PatchOption patch = new();
     private readonly LocalOption local = new();
     private readonly Option<bool> leases = new("--leases") { Description = "Add the leases before and after as columns to plain output" };
+    private readonly ShowValuesOption showValues = new() { Description = "With a file: include values [default: only on a terminal]" };
     private readonly BackupSourceOptions backup = new();
 
     private DiffCommand()
@@ -38,6 +39,7 @@ internal sealed class DiffCommand : ClientCommand
         Add(patch);
         Add(local);
         Add(leases);
+        Add(showValues);
         backup.AddTo(this);
     }
 
@@ -50,6 +52,8 @@ internal sealed class DiffCommand : ClientCommand
         var mayNameFile = parsed.GetValue(other) is null && !from.IsGiven(parsed) && !backup.IsGiven(parsed);
         if (mayNameFile && keys.PrefixOf(parsed) is { } prefix && keys.KeyOf(parsed) is { } file && File.Exists(file))
             return CompareFileAsync(client, parsed, writer, file, prefix, cancellationToken);
+        if (parsed.GetResult(showValues) is { Implicit: false })
+            throw new UsageException("--show-values is only for a file. Other differences always have their values.");
         if (PairOf(parsed) is { } names)
             return CompareAsync(client, parsed, writer, names, cancellationToken);
         if (!from.IsGiven(parsed))
@@ -100,16 +104,23 @@ internal sealed class DiffCommand : ClientCommand
         var at = await to.Of(parsed).ResolveAsync(client.History, options, cancellationToken);
         var stored = await StoredSettings.ReadAsync(client, prefix, options, at, cancellationToken);
         var plan = new SettingsPlan(stored, document, prunes: false);
-        Write(plan.Changes, parsed, writer, ViewOf(parsed, stored.Range));
+        if (!writer.IsJson && !showValues.Of(parsed) && !parsed.GetValue(patch))
+            plan.Changes.ToList().ForEach(each => Console.Out.WriteLine($"{ChangeText.TypeOf(each)}\t{ResultWriter.Text(each.Key.Span)}"));
+        else if (showValues.Masks(parsed) && !writer.IsTable)
+            Write([.. plan.Changes.Select(each => DiffView.Masked(each, NameOf(each)))], parsed, writer, view: null);
+        else
+            Write(plan.Changes, parsed, writer, showValues.Masks(parsed) ? ViewOf(parsed, stored.Range) : DiffView.Whole());
         if (stored.AllKeys.IsEmpty)
             ErrorOutput.Note($"No key begins with {ShellWord.Quote(stored.Prefix)}.");
         if (document.Settings.Count == 0)
             ErrorOutput.Note($"{FileNames.Show(file)} has no settings.");
-        foreach (var note in ChangeReview.Of(document, stored.Prefix, plan.Changes, plan.Kept).Notes)
-            ErrorOutput.Note(note);
+        foreach (var mistake in plan.Review.Mistakes)
+            ErrorOutput.Note($"lutra apply would refuse this ({MistakeNames.Of(mistake.Kind)}). {mistake.Text}");
         if (writer.IsTable)
             ErrorOutput.Hint($"lutra apply would change {Plural.Of(plan.Changes.Count, "key")}; {plan.Kept.Count} not in the file.");
         return ExitCode.Ok;
+
+        string NameOf(KeyDifference change) => SecretMask.NameWithin(stored.Prefix, (change.After ?? change.Before)!.KeyText());
     }
 
     private async Task<ExitCode> CompareAsync(

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
+using Lutra.Abstractions.History;
 using Lutra.Cli.Output;
 using Lutra.Protocol.History;
 
@@ -37,9 +38,11 @@ internal sealed class RangeReversal : Reversal<KeyRevert>
 
     protected override KeyRevert RevertOf(KeyRevert item) => item;
 
-    protected override JsonObject JsonOf(KeyRevert item)
+    protected override bool IsOwned(KeyRevert revert) => revert.Action == UndoAction.ChangedSince && RevertStep.IsOwned(revert.Difference);
+
+    protected override JsonObject JsonOf(KeyRevert item, KeyDifference shown)
     {
-        var json = ChangeText.Json(item.Difference);
+        var json = ChangeText.Json(shown);
         json["action"] = HistoryNames.UndoActions[(int)item.Action];
         return json;
     }

@@ -33,7 +33,7 @@ internal abstract class Reversal<T>
             return plan.ExitCode;
         if (!choices.IsConfirmed && !await Confirmation.AskAsync(Question, cancellationToken))
             return ExitCode.Error;
-        var done = await WriteAsync(plan.Keys, isJson, cancellationToken);
+        var done = await WriteAsync(plan.Keys, isJson, choices.Masks, cancellationToken);
         foreach (var line in done.Summary(Words, AdviceFor, isDone: true))
             await text.WriteLineAsync(line);
         return done.ExitCode;
@@ -43,7 +43,11 @@ internal abstract class Reversal<T>
 
     protected abstract KeyRevert RevertOf(T item);
 
-    protected abstract JsonObject JsonOf(T item);
+    /// <summary>Whether the key is skipped because it belongs to the owner of a lease.</summary>
+    protected virtual bool IsOwned(KeyRevert revert) => false;
+
+    /// <param name="shown">Its versions, with the values to print.</param>
+    protected abstract JsonObject JsonOf(T item, KeyDifference shown);
 
     protected abstract string Heading(T first);
 
@@ -55,21 +59,23 @@ internal abstract class Reversal<T>
 
     private async Task<RevertTally> PlanAsync(TextWriter text, ReversalChoices choices, bool isJson, CancellationToken cancellationToken)
     {
-        var (plan, shown) = (new RevertTally(), 0L);
+        var (plan, shown) = (new RevertTally(IsOwned), 0L);
         var view = choices.ShowsValues ? DiffView.ForPreview(text, choices.IsDryRun) : null;
         await RunPassAsync(isDryRun: true, plan, item =>
         {
             if (plan.Keys == 1)
                 text.WriteLine(Heading(item));
             var revert = RevertOf(item);
+            if (revert.Action is not (UndoAction.AlreadyUndone or UndoAction.ChangedSince))
+                choices.Guard?.Add(revert.Difference.Key.Span);
             if (choices.IsDryRun || plan.CountLike(revert) <= KeysShown)
             {
                 shown++;
                 var name = choices.Masks ? (revert.Difference.After ?? revert.Difference.Before)?.KeyText() : null;
                 if (choices.IsDryRun && isJson)
-                    Console.Out.WriteLine(JsonLine(item));
-                else if (!TryWriteDiff(view, revert, name))
-                    text.WriteLine(RevertTally.Line(revert, choices.ShowsValues, name));
+                    Console.Out.WriteLine(JsonLine(item, choices.Masks));
+                else if (!TryWriteDiff(view, plan, revert, name))
+                    text.WriteLine(plan.Line(revert, choices.ShowsValues, name));
             }
             else if (plan.Keys % KeysPerReport == 0)
             {
@@ -83,14 +89,14 @@ internal abstract class Reversal<T>
     }
 
     // A reversal leads from the later version to the earlier one.
-    private static bool TryWriteDiff(DiffView? view, KeyRevert revert, string? maskedName) =>
+    private static bool TryWriteDiff(DiffView? view, RevertTally plan, KeyRevert revert, string? maskedName) =>
         view is not null && revert is { Action: UndoAction.Restore or UndoAction.RestoreWithoutLease, StateMachine: null }
-        && view.TryWrite(
-            RevertTally.Line(revert, showsValue: false, maskedName), maskedName, revert.Difference.After, revert.Difference.Before);
+        && view.TryWrite(plan.Line(revert, showsValue: false, maskedName), maskedName, revert.Difference.After, revert.Difference.Before);
 
-    private string JsonLine(T item)
+    private string JsonLine(T item, bool masks)
     {
-        var json = JsonOf(item);
+        var difference = RevertOf(item).Difference;
+        var json = JsonOf(item, DiffView.Masked(difference, masks ? (difference.After ?? difference.Before)?.KeyText() : null));
         if (RevertOf(item).StateMachine is { } machine)
             json["state_machine"] = machine;
         return json.ToJsonString();
@@ -107,9 +113,9 @@ internal abstract class Reversal<T>
         }
     }
 
-    private async Task<RevertTally> WriteAsync(long keys, bool isJson, CancellationToken cancellationToken)
+    private async Task<RevertTally> WriteAsync(long keys, bool isJson, bool masks, CancellationToken cancellationToken)
     {
-        var done = new RevertTally();
+        var done = new RevertTally(IsOwned);
         try
         {
             return await TransferProgress.ShowAsync(Words.Activity, keys, async moved =>
@@ -117,7 +123,7 @@ internal abstract class Reversal<T>
                 await RunPassAsync(isDryRun: false, done, item =>
                 {
                     if (isJson)
-                        Console.Out.WriteLine(JsonLine(item));
+                        Console.Out.WriteLine(JsonLine(item, masks));
                     moved(done.Keys);
                 }, cancellationToken);
                 return done;

@@ -1,10 +1,12 @@
 using System.CommandLine;
 using Lutra.Cli.Documents;
+using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Commands.Revisions;
 
-internal readonly record struct ReversalChoices(bool IsConfirmed, bool IsDryRun, bool DropsEndedLeases, bool ShowsValues, bool Masks);
+internal readonly record struct ReversalChoices(
+    bool IsConfirmed, bool IsDryRun, bool DropsEndedLeases, bool ShowsValues, bool Masks, FolderGuard? Guard);
 
 /// <summary>The options of both undo and revert.</summary>
 internal sealed class ReversalOptions
@@ -16,18 +18,21 @@ internal sealed class ReversalOptions
     };
 
     private readonly ShowValuesOption showValues = new();
+    private readonly BeyondFolderOption beyondFolder = new();
 
     public void AddTo(Command command)
     {
         confirmation.AddTo(command);
         command.Add(dropEndedLeases);
         command.Add(showValues);
+        command.Add(beyondFolder);
     }
 
-    public ReversalChoices Of(ParseResult parsed) => new(
+    public ReversalChoices Of(ParseResult parsed, string? prefix) => new(
         confirmation.IsGiven(parsed),
         confirmation.IsDryRun(parsed),
         parsed.GetValue(dropEndedLeases),
         showValues.Of(parsed),
-        showValues.Masks(parsed));
+        showValues.Masks(parsed),
+        beyondFolder.GuardOf(parsed, prefix));
 }

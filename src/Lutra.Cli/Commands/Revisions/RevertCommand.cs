@@ -48,10 +48,11 @@ internal sealed class RevertCommand : ClientCommand
     protected override async Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
-        var (first, last, choices) = (to.AsTyped(parsed).InPast(to.Name), until.AsTyped(parsed).InPast(until.Name), reversal.Of(parsed));
+        var (first, last) = (to.AsTyped(parsed).InPast(to.Name), until.AsTyped(parsed).InPast(until.Name));
+        var choices = reversal.Of(parsed, keys.PrefixOf(parsed));
         if (first is { Time: null, Revision.Value: < 1 })
             throw new UsageException("Specify what to go back to, such as --to '10m ago' or --to 42. lutra undo reverts one revision.");
-        keys.NoteEmpty(parsed, "reverts");
+        keys.RefuseEmpty(parsed);
         var request = new RevertRequest(keys.Of(parsed), Revision.None)
         {
             User = (UserWhere(parsed, hasPassword: false), parsed.GetValue(by)) switch

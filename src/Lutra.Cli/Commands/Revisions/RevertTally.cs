@@ -3,23 +3,29 @@ using Lutra.Cli.Output;
 namespace Lutra.Cli.Commands.Revisions;
 
 /// <summary>Counts the actions of one pass of an undo or a revert, and describes them.</summary>
-internal sealed class RevertTally
+/// <param name="isOwned">Whether a key is skipped because it belongs to the owner of a lease.</param>
+internal sealed class RevertTally(Func<KeyRevert, bool> isOwned)
 {
     private readonly long[] counts = new long[Enum.GetValues<UndoAction>().Length];
     private readonly SortedSet<string> machinesLeftOut = new(StringComparer.Ordinal);
     private string? machineRestored;
     private long machineKeys;
     private long detached;
+    private long owned;
+
+    // The owned keys that were permanent, so that their data does not come back.
+    private long ownedData;
 
     public long Pages { get; set; }
 
-    public long Keys => counts.Sum() + machineKeys;
+    public long Keys => counts.Sum() + machineKeys + owned;
 
     public long Writes =>
         this[UndoAction.Restore] + this[UndoAction.RestoreWithoutLease] + this[UndoAction.Delete] + (machineRestored is null ? 0 : 1);
 
-    public ExitCode ExitCode =>
-        this[UndoAction.ChangedSince] + this[UndoAction.LeaseEnded] + machinesLeftOut.Count > 0 ? ExitCode.CompareFailed : ExitCode.Ok;
+    public ExitCode ExitCode => this[UndoAction.ChangedSince] + this[UndoAction.LeaseEnded] + machinesLeftOut.Count + ownedData > 0
+        ? ExitCode.CompareFailed
+        : ExitCode.Ok;
 
     public bool IsAtomic => Pages == 1;
 
@@ -28,7 +34,8 @@ internal sealed class RevertTally
 
     public long this[UndoAction action] => counts[(int)action];
 
-    public long CountLike(KeyRevert revert) => revert.StateMachine is null ? this[revert.Action] : machineKeys;
+    public long CountLike(KeyRevert revert) =>
+        revert.StateMachine is not null ? machineKeys : isOwned(revert) ? owned : this[revert.Action];
 
     public void Add(KeyRevert revert)
     {
@@ -42,13 +49,20 @@ internal sealed class RevertTally
             return;
         }
 
-        counts[(int)revert.Action]++;
         var (before, after) = revert.Difference;
+        if (isOwned(revert))
+        {
+            owned++;
+            ownedData += before is { Lease: 0 } ? 1 : 0;
+            return;
+        }
+
+        counts[(int)revert.Action]++;
         var isWrite = revert.Action is UndoAction.Restore or UndoAction.RestoreWithoutLease or UndoAction.Delete;
         detached += isWrite && after is { Lease: not 0 } && after.Lease != before?.Lease ? 1 : 0;
     }
 
-    public static string Line(KeyRevert revert, bool showsValue, string? maskedName)
+    public string Line(KeyRevert revert, bool showsValue, string? maskedName)
     {
         var (key, (before, after)) = (ResultWriter.Text(revert.Difference.Key.Span), revert.Difference);
         var value = showsValue && before is not null ? $"  {ChangeText.Short(before, maskedName)}" : "";
@@ -56,6 +70,7 @@ internal sealed class RevertTally
         {
             UndoAction.Restore when revert.StateMachine is { } machine => $"  restore  {ResultWriter.Text(machine)}  (a state machine)",
             _ when revert.StateMachine is not null => $"  skip     {key}  (part of a state machine)",
+            _ when isOwned(revert) => $"  skip     {key}  (belongs to the owner of its lease)",
             UndoAction.Restore when before is not null => $"  restore  {key}{value}{ChangeText.LeaseNote(before)}",
             UndoAction.RestoreWithoutLease when before is not null => $"  restore  {key}{value}  (without its lease)",
             UndoAction.Delete => $"  delete   {key}{ChangeText.LeaseNote(after)}",
@@ -83,6 +98,8 @@ internal sealed class RevertTally
             };
         }
 
+        if (owned > 0)
+            yield return $"{Verb("Left", "leave")} {Plural.Of(owned, "key")} with a lease alone, such as locks and registrations.";
         if (machineRestored is { } restored)
             yield return $"{Verb("Took", "take")} back the state machine '{ResultWriter.Text(restored)}', dropping all later commands.";
         foreach (var machine in machinesLeftOut)

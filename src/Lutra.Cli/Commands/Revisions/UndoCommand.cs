@@ -28,7 +28,8 @@ internal sealed class UndoCommand : ClientCommand
     protected override Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
-        var choices = reversal.Of(parsed);
+        keys.RefuseEmpty(parsed);
+        var choices = reversal.Of(parsed, keys.PrefixOf(parsed));
         var request = new UndoRequest(new Revision(parsed.GetRequiredValue(revision)))
         {
             Range = keys.Of(parsed),
@@ -65,9 +66,9 @@ internal sealed class UndoCommand : ClientCommand
 
         protected override string AdviceFor(string machine) => MachineRevert.Advice(machine, request.Revision.Value - 1);
 
-        protected override JsonObject JsonOf(KeyUndo item)
+        protected override JsonObject JsonOf(KeyUndo item, KeyDifference shown)
         {
-            var json = ChangeText.Json(item.Change);
+            var json = ChangeText.Json(item.Change with { Previous = shown.Before, Current = shown.After ?? item.Change.Current });
             json["undo"] = HistoryNames.UndoActions[(int)item.Action];
             return json;
         }

@@ -48,6 +48,14 @@ internal sealed class SecretEncryptCommand : SecretFileCommand
             throw Usage($"The file has no setting {SettingNames.Quote(unknown)}. Nothing was encrypted.");
         foreach (var setting in source.Settings.Where(setting => patterns.Any(pattern => Matches(pattern, setting))))
         {
+            if (source.MayBeMisread(setting) && !SecretValue.IsMarked(setting.Value))
+            {
+                throw SettingsDocument.Fault(
+                    setting.Line,
+                    $"{SettingNames.Quote(setting.Path)} begins with # or &, which starts a comment or an anchor, so it would stay "
+                    + "readable. Write a password in quotes. Nothing was encrypted.");
+            }
+
             if (WarningOf(setting, source) is { } warning)
                 ErrorOutput.Note($"{SettingNames.Quote(setting.Path)} {warning}");
             if (setting.Value.Length == 0)
@@ -63,12 +71,6 @@ internal sealed class SecretEncryptCommand : SecretFileCommand
 
     private static string? WarningOf(Setting setting, SettingsSource source)
     {
-        if (source.MayBeMisread(setting))
-        {
-            return $"begins with # or &, which starts a comment or an anchor. That text on line {setting.Line} is not encrypted, and "
-                + "stays readable in the file. If it is a password, write it in quotes and encrypt again.";
-        }
-
         if (source.IsEnvironment && setting.Value.Contains("${", StringComparison.Ordinal))
             return "is encrypted as it is written: ${NAME} is not expanded.";
         return setting.Value.Length == 0 ? "is empty, and is not encrypted." : null;

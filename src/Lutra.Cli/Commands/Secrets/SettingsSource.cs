@@ -77,7 +77,8 @@ internal sealed partial class SettingsSource
         bool SharesValue(Setting other) => other.Source.Equals(setting.Source);
     }
 
-    [GeneratedRegex(@"[:=-][ \t]+[#&]")]
+    // People put a space after the # of a comment.
+    [GeneratedRegex(@"[:=-][ \t]+[#&](?=\S)")]
     private static partial Regex CommentOrAnchor();
 
     [GeneratedRegex(@"[""\\\p{Cc}\u2028\u2029\uFEFF\uFFFE\uFFFF]")]

@@ -3,6 +3,7 @@ using Lutra.Abstractions;
 using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
+using Lutra.Server.Copies;
 
 namespace Lutra.Cli.Commands.Transfer;
 
@@ -29,24 +30,19 @@ internal sealed class ExportCommand : ClientCommand
         var counted = await client.RangeAsync(new RangeOperation(wanted, CountOnly: true, Revision: asked), default, cancellationToken);
         var at = asked.Value > 0 ? asked : counted.Revision;
         var path = parsed.GetRequiredValue(file);
-        await ExportFile.WriteAsync(path, output => WriteAsync(client, wanted, at, counted.Count, output, cancellationToken));
-        ErrorOutput.Hint($"{Plural.Of(counted.Count, "key")} at revision {at}.");
-        return ExitCode.Ok;
-    }
-
-    private static Task<long> WriteAsync(ILutraClient client, KeyRange wanted, Revision at, long count, TextWriter output, CancellationToken cancellationToken) =>
-        TransferProgress.ShowAsync("export", count, async moved =>
+        var exporter = new Exporter(client);
+        await ExportFile.WriteAsync(path, output => TransferProgress.ShowAsync("export", counted.Count, async moved =>
         {
-            var written = 0L;
             await foreach (var page in new RangePager(client).PagesAsync(new RangeOperation(wanted, Revision: at), cancellationToken))
             {
-                foreach (var each in page.KeyValues)
-                    await output.WriteLineAsync(ExportLine.Write(each));
-                written += page.KeyValues.Length;
-                moved(written);
+                await exporter.WriteAsync(page.KeyValues, output, cancellationToken);
+                moved(exporter.Written + exporter.LeftOut);
             }
 
             await output.FlushAsync(cancellationToken);
-            return written;
-        });
+            return exporter.Written;
+        }));
+        ExportFile.Report(exporter, $"at revision {at}");
+        return ExitCode.Ok;
+    }
 }

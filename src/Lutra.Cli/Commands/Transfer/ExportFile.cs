@@ -2,6 +2,7 @@ using System.CommandLine;
 using Lutra.Abstractions.Values;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
+using Lutra.Server.Copies;
 
 namespace Lutra.Cli.Commands.Transfer;
 
@@ -11,6 +12,13 @@ internal static class ExportFile
     private const int BufferBytes = 64 * 1024;
 
     public static Argument<string> Argument() => new("file") { Description = "The file to write; - is standard output", DefaultValueFactory = _ => "-" };
+
+    /// <param name="point">Such as "at revision 42".</param>
+    public static void Report(Exporter exporter, string point)
+    {
+        var leftOut = Plural.Of(exporter.LeftOut, "key of a lock or of an ended lease", "keys of locks or of ended leases");
+        ErrorOutput.Hint($"{Plural.Of(exporter.Written, "key")} {point}{(exporter.LeftOut > 0 ? $", without {leftOut}" : "")}.");
+    }
 
     public static Task WriteAsync(string path, Func<TextWriter, Task> write)
     {

@@ -1,25 +1,39 @@
 using System.CommandLine;
 using Lutra.Cli.Client;
 using Lutra.Cli.Commands.Transfer.FromEtcd;
+using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
+using Lutra.Server.Copies;
+using Microsoft.AspNetCore.WebUtilities;
 
 namespace Lutra.Cli.Commands.Transfer;
 
 /// <summary>
-/// Writes the keys of a file in transactions. After an error it names the line to continue with; importing a line twice is harmless.
+/// Reads a file twice: first to find every reason not to import it, and then to write its keys in transactions. Keys that already have
+/// their value are not written, so an interrupted import can be repeated.
 /// </summary>
 internal sealed class ImportCommand : ClientCommand
 {
-    private const int BatchKeysMax = 100;
-    private const int BatchBytesMax = 512 * 1024;
+    // More of a pipe goes to a temporary file that only its owner can read.
+    private const int BufferedBytesMax = 32 * 1024 * 1024;
 
-    private readonly Argument<string> file = new("file") { Description = "A file with JSON, such as one of \"lutra export\"; - is standard input", DefaultValueFactory = _ => "-" };
+    private readonly Argument<string> file = new("file")
+    {
+        Description = "A file with JSON, such as one of \"lutra export\"; - is standard input",
+        DefaultValueFactory = _ => "-",
+    };
+
     private readonly Option<long> from = new("--from-line") { Description = "Start at this line", DefaultValueFactory = _ => 1 };
-
     private readonly Option<bool> onlyMissing = new("--only-missing") { Description = "Leave keys that exist as they are" };
+    private readonly Option<bool> overwrite = new("--overwrite")
+    {
+        Description = "Replace keys that exist with another value. With --from-etcd, also delete the keys that etcd lacks",
+    };
+
+    private readonly AllowOption allow = new();
     private readonly Confirmation confirmation = new("Count the keys that would be written", Confirmation.NeverAsks);
-    private readonly FromEtcdOptions etcd = new();
+    private readonly FromEtcdOptions etcd;
 
     private ImportCommand()
         : base("import", "Imports keys and values from a JSON file, or copies a running etcd")
@@ -27,20 +41,23 @@ internal sealed class ImportCommand : ClientCommand
         Add(file);
         Add(from);
         Add(onlyMissing);
+        Add(overwrite);
+        Add(allow);
         confirmation.AddTo(this);
+        etcd = new FromEtcdOptions(overwrite);
         etcd.AddTo(this);
     }
 
     public static Command Create() => new ImportCommand();
 
-    protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
+    protected override async Task<ExitCode> RunAsync(
+        ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
         var path = parsed.GetRequiredValue(file);
-        var (isOnlyMissing, isDryRun) = (parsed.GetValue(onlyMissing), confirmation.IsDryRun(parsed));
         if (etcd.IsAsked(parsed))
         {
-            if (isOnlyMissing || isDryRun)
-                throw new UsageException("--only-missing and --dry-run cannot be combined with --from-etcd.");
+            if (parsed.GetValue(onlyMissing) || confirmation.IsDryRun(parsed) || allow.Of(parsed) != SettingsMistakes.None)
+                throw new UsageException("--only-missing, --allow and --dry-run cannot be combined with --from-etcd.");
             if (parsed.GetResult(from) is { Implicit: false })
                 ErrorOutput.Warn("--from-line is ignored, because --from-etcd reads no file.");
             return path == "-"
@@ -48,114 +65,63 @@ internal sealed class ImportCommand : ClientCommand
                 : throw new UsageException("Specify either a file or --from-etcd.");
         }
 
-        var first = parsed.GetValue(from);
-        if (first < 1)
+        if (parsed.GetValue(from) is < 1 and var first)
             throw new UsageException($"--from-line is {first}, but must be at least 1.");
-        var store = new ImportWriter(client, isOnlyMissing, isDryRun);
+        if (parsed.GetValue(onlyMissing) && parsed.GetValue(overwrite))
+            throw new UsageException("--only-missing cannot be combined with --overwrite.");
         try
         {
             await using var input = InputFile.Open(path);
-            var reader = new ImportReader(await InputFile.ReadTextAsync(input, cancellationToken));
-            await reader.SkipToAsync(first, cancellationToken);
-            var count = await TransferProgress.ShowAsync("import", input.CanSeek ? input.Length : 0, async moved =>
-                await new Import(store, reader, first, () => moved(input.CanSeek ? input.Position : 0)).RunAsync(cancellationToken));
-            await store.Review.FinishAsync(cancellationToken);
-            ErrorOutput.Hint(Summary(count, store, isOnlyMissing, isDryRun));
-            if (reader.IsPartial)
-                ErrorOutput.Warn("the input is a partial result (\"more\":true), so keys are missing. Export it again without a limit.");
-            if (count > 0 && !isDryRun && !reader.HasValues)
-                ErrorOutput.Warn("the input has no values, so all its keys are now empty. "
-                    + "If you exported it with --keys-only, repeat without that option.");
-            return ExitCode.Ok;
+            await using var buffered = input.CanSeek ? null : new FileBufferingReadStream(input, BufferedBytesMax);
+            return await ImportAsync(client, buffered ?? input, parsed, cancellationToken);
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or InvalidDataException)
         {
             throw InputFile.Unreadable(path, fault);
         }
-        finally
+    }
+
+    private async Task<ExitCode> ImportAsync(ILutraClient client, Stream input, ParseResult parsed, CancellationToken cancellationToken)
+    {
+        var (first, allowed, isOnlyMissing) = (parsed.GetValue(from), allow.Of(parsed), parsed.GetValue(onlyMissing));
+        var review = new ImportReview(client, isWhole: first == 1);
+        var plan = await PassAsync("check", review);
+        if (!isOnlyMissing && plan.Differing.Sentence("The store has other values for these keys") is { } differing)
         {
-            // The batches before an error stay written.
-            foreach (var note in store.Review.Notes)
-                ErrorOutput.Note(note);
+            ErrorOutput.Write($"{differing} Nothing was imported.");
+            ErrorOutput.Hint("To replace them, add --overwrite. To keep them and import the others, add --only-missing.");
+            return ExitCode.CompareFailed;
+        }
+
+        // Missing keys are data that is being restored.
+        if (!isOnlyMissing)
+            (await review.FinishAsync(cancellationToken)).Require(allowed, AllowOption.Advice);
+        if (confirmation.IsDryRun(parsed))
+            return Report(plan, "Would write ", isOnlyMissing);
+        input.Position = 0;
+        return Report(await PassAsync("import", reviewing: null), "", isOnlyMissing);
+
+        async Task<ImportPass> PassAsync(string activity, ImportReview? reviewing)
+        {
+            var reader = new ImportReader(await InputFile.ReadTextAsync(input, cancellationToken));
+            var pass = new ImportPass(client, parsed.GetValue(overwrite), reviewing);
+
+            // The length of a pipe is known only after the first pass.
+            var length = input is FileBufferingReadStream && reviewing is not null ? 0 : input.Length;
+            return await TransferProgress.ShowAsync(
+                activity, length, moved => pass.RunAsync(reader, first, () => moved(input.Position), cancellationToken));
         }
     }
 
-    private static string Summary(long count, ImportWriter store, bool isOnlyMissing, bool isDryRun)
+    private static ExitCode Report(ImportPass pass, string verb, bool isOnlyMissing)
     {
-        var keys = Plural.Of(isOnlyMissing ? count - store.Existing : count, "key");
-        var existing = isOnlyMissing ? $", not counting {store.Existing} that exist" : isDryRun ? $", of which {store.Existing} exist" : "";
-        var detached = store.Detached > 0 ? $"; {store.Detached} detached from a lease" : "";
-        return $"{(isDryRun ? "Would write " : "")}{keys}{existing}{detached}.";
-    }
-
-    private sealed class Import(ImportWriter store, ImportReader reader, long first, Action moved)
-    {
-        private readonly Dictionary<string, PutOperation> batch = new(StringComparer.Ordinal);
-        private long bytes;
-        private long count;
-
-        // The first line that is not in the store yet.
-        private long next = first;
-
-        public async Task<long> RunAsync(CancellationToken cancellationToken)
-        {
-            try
-            {
-                while (await reader.ReadAsync(cancellationToken) is { } found)
-                    await AddAsync(found.Put, found.Line, cancellationToken);
-            }
-            catch (ImportException fault)
-            {
-                await FlushAsync(fault.Line, cancellationToken);
-                throw new LutraException(
-                    LutraError.InvalidArgument,
-                    $"Line {fault.Line} cannot be imported: {fault.Message}. "
-                    + (count == 0
-                        ? $"Nothing was imported. {FileKind.SettingsAdvice}"
-                        : $"The lines before it were imported: correct it and {HowToContinue(fault.Line)}."));
-            }
-
-            await FlushAsync(next, cancellationToken);
-            return count;
-        }
-
-        private string HowToContinue(long line) => reader.HasList ? "import the file again" : $"continue with --from-line {line}";
-
-        private async Task AddAsync(PutOperation put, long line, CancellationToken cancellationToken)
-        {
-            // A transaction cannot put a key twice.
-            var key = Convert.ToHexString(put.Key.Span);
-            var size = put.Key.Length + put.Value.Length;
-            if (batch.ContainsKey(key) || batch.Count == BatchKeysMax || (batch.Count > 0 && bytes + size > BatchBytesMax))
-            {
-                if (count == 0 && !Console.IsErrorRedirected)
-                    ErrorOutput.Note("this import takes several revisions. It deletes nothing, and can be repeated if it is interrupted.");
-                await FlushAsync(line, cancellationToken);
-            }
-
-            batch.Add(key, put);
-            bytes += size;
-        }
-
-        /// <param name="following">The line after those that are written.</param>
-        private async Task FlushAsync(long following, CancellationToken cancellationToken)
-        {
-            if (batch.Count == 0)
-                return;
-            try
-            {
-                await store.WriteAsync([.. batch.Values], cancellationToken);
-            }
-            catch (LutraException fault)
-            {
-                throw new LutraException(fault.Error, $"{fault.Message} The lines before {next} were imported: {HowToContinue(next)}.", fault);
-            }
-
-            count += batch.Count;
-            next = following;
-            batch.Clear();
-            bytes = 0;
-            moved();
-        }
+        var meanwhile = isOnlyMissing ? null : pass.Differing.Sentence("Keys that somebody wrote during the import keep their value");
+        string?[] notes = [.. pass.Filter.Notes, pass.Leased.Sentence("Keys with a lease keep their owner's value"), meanwhile];
+        foreach (var note in notes.OfType<string>())
+            ErrorOutput.Note(note);
+        var replacing = pass.Replaced > 0 ? $", replacing {pass.Replaced}" : "";
+        var existing = pass.Equal + pass.Leased.Count + pass.Differing.Count is > 0 and var kept ? $", not counting {kept} that exist" : "";
+        ErrorOutput.Hint($"{verb}{Plural.Of(pass.Created + pass.Replaced, "key")}{replacing}{existing}.");
+        return meanwhile is not null || pass.Filter.HasStateMachines ? ExitCode.CompareFailed : ExitCode.Ok;
     }
 }

@@ -1,96 +1,50 @@
-using System.Text;
 using Lutra.Abstractions.Documents;
 using Lutra.Server.Diffs;
 
 namespace Lutra.Cli.Commands.Transfer;
 
-/// <summary>Reads from the store what the <see cref="ChangeReview"/> of an import needs. A failed read does not fail the import.</summary>
-internal sealed class ImportReview(ILutraClient client, bool onlyMissing)
+/// <summary>Collects what the <see cref="ChangeReview"/> of an import needs, in bounded memory.</summary>
+/// <param name="isWhole">False if lines were skipped, whose keys would count as somebody else's.</param>
+internal sealed class ImportReview(ILutraClient client, bool isWhole)
 {
-    private const int ListsPerRequest = 100;
+    private readonly ChangeReview review = new(ChangeSource.Import);
+    private readonly List<ReviewedKey> written = [];
+    private readonly List<ReviewedKey> replaced = [];
+    private readonly List<ReviewedKey> unchanged = [];
+    private bool comparesNeighbours = isWhole;
 
-    private readonly ChangeReview review = new(onlyMissing);
-
-    // The written keys with a number in their name. A list may span batches, so lists are reviewed at the end.
-    private readonly HashSet<string> elements = new(StringComparer.Ordinal);
-
-    // The written keys, until there are too many for settings.
-    private readonly List<ReviewedKey> settings = [];
-
-    // Set by the first read that fails, for example because the user may only write. No other read follows.
-    private string? failure;
-    private bool hasKeys;
-
-    public IEnumerable<string> Notes => failure is not null && hasKeys
-        ? [.. review.Notes, $"The import was not compared with the stored secrets and lists. {failure}"]
-        : review.Notes;
-
-    // So many numbered keys are data, and no lists of settings.
-    private bool HasTooManyElements => elements.Count > StoredSettings.KeysMax;
-
-    /// <summary>The secrets that these puts would replace. Other values may be large, and are not sent.</summary>
-    public Task<ReviewedKey[]> ReadSecretsAsync(IEnumerable<PutOperation> puts, CancellationToken cancellationToken) =>
-        ReadAsync(puts.Select(put => ReadIfSecret(KeyRange.Single(put.Key))), cancellationToken);
-
-    public void Add(IEnumerable<PutOperation> puts, ReviewedKey[] replaced)
+    /// <param name="after">Null if the stored key stays as it is.</param>
+    public void Add(KeyValue? stored, KeyValue? after, long line)
     {
-        var written = puts.Select(put => ReviewedKey.Of(Encoding.UTF8.GetString(put.Key.Span), Encoding.UTF8.GetString(put.Value.Span)))
-            .ToArray();
-        hasKeys = true;
-        review.Add(written, replaced, kept: []);
-        if (settings.Count <= StoredSettings.KeysMax)
-            settings.AddRange(written);
-        if (!HasTooManyElements)
-            elements.UnionWith(written.Select(key => key.Name).Where(name => ChangeReview.ListsOf(name).Any()));
-    }
-
-    /// <summary>Call it after the last batch.</summary>
-    public async Task FinishAsync(CancellationToken cancellationToken)
-    {
-        await CheckListsAsync(cancellationToken);
-        if (settings.Count is > 0 and <= StoredSettings.KeysMax)
-            review.CheckSpellings(settings, await StoredNames.BesideAsync(client, settings, cancellationToken));
-    }
-
-    private async Task CheckListsAsync(CancellationToken cancellationToken)
-    {
-        if (HasTooManyElements)
+        if (after is not null)
+            written.Add(ReviewedKey.Of(after) with { Line = line });
+        if (stored is not null)
+            (after is null ? unchanged : replaced).Add(ReviewedKey.Of(stored));
+        if (written.Count + unchanged.Count <= StoredSettings.KeysMax)
             return;
-        var stored = new List<ReviewedKey>();
-        foreach (var lists in elements.SelectMany(ChangeReview.ListsOf).Distinct().Chunk(ListsPerRequest))
-            stored.AddRange(await ReadAsync(lists.Select(ReadElements), cancellationToken));
-        var kept = stored.Where(key => !elements.Contains(key.Name)).Distinct();
-        review.Add([.. elements.Select(name => new ReviewedKey(name))], replaced: [], [.. kept]);
+
+        // So many keys are data, and no settings.
+        comparesNeighbours = false;
+        Review(kept: []);
     }
 
-    // The values that begin with the marker "lutra:jwe:" sort between these two.
-    private static TransactionOperation ReadIfSecret(KeyRange key) => new(
-        [
-            new Compare(key, CompareTarget.Value, CompareResult.Greater, Value: "lutra:jwe"u8.ToArray()),
-            new Compare(key, CompareTarget.Value, CompareResult.Less, Value: "lutra:jwe;"u8.ToArray()),
-        ],
-        [new RangeOperation(key)],
-        []);
-
-    // The colon follows the digits.
-    private static RangeOperation ReadElements(string list) => new(
-        new KeyRange(Encoding.UTF8.GetBytes($"{list}0"), Encoding.UTF8.GetBytes($"{list}:")), SettingsDocument.KeysMax, KeysOnly: true);
-
-    private async Task<ReviewedKey[]> ReadAsync(IEnumerable<Operation> reads, CancellationToken cancellationToken)
+    /// <summary>Call it after the last key.</summary>
+    public async Task<ChangeReview> FinishAsync(CancellationToken cancellationToken)
     {
-        if (failure is not null)
-            return [];
-        try
-        {
-            return [.. KeysOf(await client.TransactAsync(new TransactionOperation([], [.. reads], []), default, cancellationToken))];
-        }
-        catch (LutraException refused)
-        {
-            failure = refused.Message;
-            return [];
-        }
+        var names = written.Concat(unchanged).Select(key => key.Name).ToHashSet(StringComparer.Ordinal);
+        var hasSecrets = written.Exists(key => key.Secret is not null);
+        var stored = comparesNeighbours && written.Count > 0
+            ? await StoredNeighbours.ReadAsync(client, StoredNeighbours.FolderOf(names), hasSecrets, default, cancellationToken)
+            : [];
+        Review(stored.FindAll(key => !names.Contains(key.Name)));
+        return review;
     }
 
-    private static IEnumerable<ReviewedKey> KeysOf(OperationResult result) =>
-        result is RangeResult range ? range.KeyValues.Select(ReviewedKey.Of) : ((TransactionResult)result).Results.SelectMany(KeysOf);
+    private void Review(List<ReviewedKey> kept)
+    {
+        review.Add(new ReviewedChange(written, replaced, unchanged, kept));
+        written.Clear();
+        replaced.Clear();
+        unchanged.Clear();
+    }
 }

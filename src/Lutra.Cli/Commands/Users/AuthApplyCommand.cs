@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using Lutra.Abstractions.Documents;
 using Lutra.Cli.Client;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Output;
@@ -16,7 +17,7 @@ internal sealed class AuthApplyCommand : ClientCommand
     private readonly Argument<string> file = new("file") { Description = "A YAML or JSON file; - is standard input" };
     private readonly Option<bool> prune = new("--prune")
     {
-        Description = "Also delete the accounts, bindings and quotas that the file lacks, except root",
+        Description = "Also delete the accounts, bindings and quotas that the file lacks, except root. With =false: keep the users",
     };
 
     private readonly Confirmation confirmation = new("Show the whole difference");
@@ -40,6 +41,15 @@ internal sealed class AuthApplyCommand : ClientCommand
         // Nothing is shortened, because that could hide a permission.
         var text = writer.IsJson ? Console.Error : Console.Out;
         ChangePreview.Write(text, plan.Changes.Select(PreviewOf), plan.Unchanged, isWhole: true);
+        if (accounts.Users is not null && parsed.GetResult(prune) is not { Implicit: false }
+            && plan.Kept.Where(name => name.StartsWith("user ", StringComparison.Ordinal)).ToArray() is [_, ..] unlisted)
+        {
+            throw new LutraException(
+                LutraError.InvalidArgument,
+                $"The file's list of users lacks {SettingNames.QuoteFirst(unlisted)}. Nothing was changed. To delete everything that the "
+                + "file lacks, add --prune. To let these users keep their access, add --prune=false.");
+        }
+
         if (plan.Kept is [var first, .. var rest])
         {
             var more = rest.Length > 0 ? $" and {rest.Length} more" : "";

@@ -9,7 +9,9 @@ internal abstract class AuthChangeCommand(string name, string description) : Cli
 {
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
-        var done = await client.Users.ChangeAsync(ChangeOf(parsed), cancellationToken);
+        var change = ChangeOf(parsed);
+        await CheckAsync(client, parsed, change, cancellationToken);
+        var done = await client.Users.ChangeAsync(change, cancellationToken);
         if (writer.IsJson)
             ResultWriter.Json(new JsonObject { ["revision"] = done.Revision.Value });
         else
@@ -19,6 +21,10 @@ internal abstract class AuthChangeCommand(string name, string description) : Cli
 
     /// <summary>Creates the change. Throws <see cref="LutraException"/> if the arguments are invalid.</summary>
     protected abstract AuthChange ChangeOf(ParseResult parsed);
+
+    /// <summary>Throws <see cref="LutraException"/> if the change looks like a mistake.</summary>
+    protected virtual Task CheckAsync(ILutraClient client, ParseResult parsed, AuthChange change, CancellationToken cancellationToken) =>
+        Task.CompletedTask;
 }
 
 /// <summary>A command whose arguments are names only.</summary>

@@ -32,13 +32,15 @@ internal abstract class PermissionCommand : AuthChangeCommand
         keys.AddTo(this);
     }
 
+    protected string? PrefixOf(ParseResult parsed) => keys.PrefixOf(parsed);
+
     /// <summary>
     /// Returns the range of the arguments. Permissions have no empty start key, so a range over all keys starts at the first possible key.
     /// </summary>
     protected KeyRange RangeOf(ParseResult parsed)
     {
         var range = keys.Of(parsed);
-        keys.NoteEmpty(parsed, "permission covers");
+        keys.RefuseEmpty(parsed);
         return range is { From.IsEmpty: true, IsSingleKey: false } ? new KeyRange(Permission.Everything.From, range.End) : range;
     }
 }
@@ -47,6 +49,7 @@ internal sealed class RoleGrantCommand : PermissionCommand
 {
     private readonly Argument<string> role;
     private readonly Argument<string> kind;
+    private readonly BeyondFolderOption beyondFolder = new();
 
     public RoleGrantCommand()
         : this(new Argument<string>("role") { Description = "The name of the role" }, new Argument<string>("kind") { Description = "read, write or readwrite" })
@@ -59,6 +62,18 @@ internal sealed class RoleGrantCommand : PermissionCommand
         this.role = role;
         this.kind = kind;
         kind.AcceptOnlyFromAmong("read", "write", "readwrite");
+        Add(beyondFolder);
+    }
+
+    // A script may repeat or narrow a grant that the role already has.
+    protected override async Task CheckAsync(
+        ILutraClient client, ParseResult parsed, AuthChange change, CancellationToken cancellationToken)
+    {
+        if (beyondFolder.GuardOf(parsed, PrefixOf(parsed)) is not { } guard || change is not GrantPermission(var name, var wanted))
+            return;
+        var granted = (await client.Users.RoleAsync(name, cancellationToken)).Permissions;
+        if (!granted.Any(each => each.Range == wanted.Range && (each.Kind == wanted.Kind || each.Kind == PermissionKind.ReadWrite)))
+            guard.CheckGrant();
     }
 
     protected override AuthChange ChangeOf(ParseResult parsed)

@@ -1,3 +1,4 @@
+using Lutra.Keyspace.Reads;
 using Lutra.Node.Backup.Format;
 using Lutra.Node.Backup.Reading;
 using Lutra.Node.Backup.Restore;
@@ -87,13 +88,16 @@ internal sealed class BackupTools(IBackupDestination destination, string? keyFil
         }
     }
 
-    /// <param name="write">Is called only once the point has been reached.</param>
-    public BackupPoint Export(RestoreRequest request, KeyRange range, string workDirectory, Action<IEnumerable<KeyValue>> write)
+    /// <param name="write">Is called only once the point has been reached, with the keys and the seconds granted to each lease.</param>
+    public BackupPoint Export(
+        RestoreRequest request, KeyRange range, string workDirectory, Action<IEnumerable<KeyValue>, Func<long, long?>> write)
     {
         var plan = PlanOf(archive, request);
         using var scratch = ScratchIn(workDirectory);
         using var replay = Replay.Run(plan, scratch.ContextOf(Progress, Warn, cancellationToken));
-        write(BackupRestore.KeysOf(replay, range, cancellationToken));
+        using var hold = replay.Keyspace.Hold();
+        using var view = hold.Pin();
+        write(BackupRestore.KeysOf(replay, range, cancellationToken), lease => LeaseReader.Find(view, lease)?.TtlSeconds);
         return replay.Point;
     }
 

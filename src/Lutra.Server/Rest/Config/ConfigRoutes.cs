@@ -55,13 +55,13 @@ internal static class ConfigRoutes
 
     private static async Task PutAsync(RestCall call)
     {
-        var query = call.ParseQuery(["prefix", "prune", "dry_run"]);
+        var query = call.ParseQuery(["prefix", "prune", "dry_run", "allow"]);
         using var documents = new DocumentCall(call, query);
-        await ApplyAsync(call, documents, query.Flag("prune"), query.Flag("dry_run"));
+        await ApplyAsync(call, documents, query.Flag("prune"), query.Flag("dry_run"), MistakeNames.Parse(query.Text("allow")));
         await documents.SendAsync();
     }
 
-    private static async Task ApplyAsync(RestCall call, DocumentCall documents, bool prunes, bool isDryRun)
+    private static async Task ApplyAsync(RestCall call, DocumentCall documents, bool prunes, bool isDryRun, SettingsMistakes allowed)
     {
         var precondition = call.Preconditions();
         var document = await documents.ReadBodyAsync();
@@ -76,6 +76,7 @@ internal static class ConfigRoutes
             if (Matches(precondition.Match, stored) == false || Matches(precondition.NoneMatch, stored) == true)
                 throw new RefusedException(Changed);
             var plan = new SettingsPlan(stored, document, prunes);
+            plan.Review.Require(allowed, static kinds => $"add the parameter allow={MistakeNames.Of(kinds)}");
             var after = isDryRun ? stored
                 : rounds is null ? await plan.WriteAsync(call.Node, call.Aborted)
                 : await plan.TryWriteAsync(call.Node, stored, rounds.Write, call.Aborted);

@@ -105,6 +105,10 @@ internal static class HistoryRoutes
         var query = call.ParseQuery(known);
         CrossSite.Refuse(call.Http.Request);
 
+        // An unset variable in a script must not reach everything.
+        if (query.Bytes("prefix", "prefix_base64") is [] || query.Bytes("from", "from_base64") is [])
+            throw new RefusedException(Problem.Malformed("'prefix' and 'from' must not be empty. For all keys, omit the parameter."));
+
         // A body such as {"dry_run":true} must not be ignored.
         return call.Http.Request is { ContentLength: > 0 } or { ContentLength: null, ContentType: not null }
             ? throw new RefusedException(Problem.Malformed("This route takes no body. Put the parameters into the query."))

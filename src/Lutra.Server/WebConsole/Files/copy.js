@@ -8,14 +8,15 @@ import { renderChanges, renderDifference } from './difference.js';
 import { actionButton, ask, h, tell } from './dom.js';
 import { count, counted } from './format.js';
 import { undo } from './revert.js';
-import { renderNotes } from './review.js';
+import { kindsOf, renderNotes, requireAllowed } from './review.js';
 import { concealed, isSecretName } from './secrets.js';
 
 /**
  * @import { Bytes } from './bytes.js'
+ * @import { Mistake } from './review.js'
  * @typedef {{ from: Bytes, to: Bytes, isFolder: boolean }} Pair
  * @typedef {{ listed: { key: string, before?: string, after?: string }[], created: number, changed: number, deleted: number }} ChangeList
- * @typedef {{ revision: number, source_keys: number, unchanged: number, notes: string[], writes: ChangeList }} Plan
+ * @typedef {{ revision: number, source_keys: number, unchanged: number, notes: string[], mistakes: Mistake[], writes: ChangeList }} Plan
  */
 
 const compareDeadlineMillis = 120_000;
@@ -98,7 +99,7 @@ async function previewCopy(verb, pair, onlyMissing) {
     throw pair.isFolder && isProblem(fault, 'too_large') ? new Error(`${fault.message} ${advice}`) : fault;
   };
   /** @type {Plan} */
-  const { revision, source_keys: sourceKeys, unchanged, notes, writes } = await get('console/copy', query).catch(withAdvice);
+  const { revision, source_keys: sourceKeys, unchanged, notes, mistakes, writes } = await get('console/copy', query).catch(withAdvice);
   const keys = moves ? sourceKeys : writes.created + writes.changed;
   const remarks = unchanged > 0 ? [`Already ${onlyMissing ? '' : 'equal '}in the destination: ${counted(unchanged, 'key')}.`] : [];
   if (sourceKeys === 0)
@@ -110,13 +111,15 @@ async function previewCopy(verb, pair, onlyMissing) {
     title: `${verb} ${counted(keys, 'key')} from ${show(pair.from)} to ${show(pair.to)}`,
     text: [`This is one revision, which can be undone.${moves ? ' The old names are deleted.' : ''}`, ...remarks],
     content: [
-      renderNotes(notes),
+      renderNotes([...mistakes.map(each => each.text), ...notes]),
       renderList(writes, pair, { created: 'created', changed: 'overwritten', deleted: 'deleted' }),
       writes.changed > 0 && h('label', {}, overwrites, ` Overwrite ${counted(writes.changed, 'key')}`),
     ],
     button: verb,
     action: async () => {
-      const done = await change('POST', 'console/copy', undefined, { ...query, revision, overwrites: overwrites.checked }).catch(fault => {
+      await requireAllowed(mistakes);
+      const choices = { revision, overwrites: overwrites.checked, allow: kindsOf(mistakes) };
+      const done = await change('POST', 'console/copy', undefined, { ...query, ...choices }).catch(fault => {
         throw isProblem(fault, 'compare_failed') ? new Error(`${fault.message} Nothing was written. Cancel and try again.`) : fault;
       }).catch(withAdvice);
       location.hash = pair.isFolder ? dataAddress(toUrl(pair.to), 'folder') : dataAddress(toUrl(pair.to));

@@ -1,14 +1,16 @@
-// The two formats of an export, and the writes that import one.
+// The pieces in which the node reads a file, and the writes that import it.
 
-import { areEqual, decode, encode, field, show, startsWith, toBase64 } from './bytes.js';
+import { areEqual, encode, headOf, show, startsWith, toBase64 } from './bytes.js';
 
 /**
  * @import { Bytes } from './bytes.js'
- * @typedef {{ key: Bytes, value: Bytes }} Pair
+ * @import { Change } from './difference.js'
+ * @typedef {{ key: Bytes, value: Bytes, ttl?: number }} Pair
  * @typedef {Pair & { revision: number, isLeased: boolean }} Stored
- * @typedef {import('./difference.js').Change & { revision: number }} Write It is made only if the key still has the revision.
+ * @typedef {Change & { revision: number, ttl?: number }} Write It is made only if the key still has the revision.
  */
 
+const lineFeed = 10;
 const batchKeysMax = 4096;
 const keyBytesMax = 64 * 1024;
 
@@ -16,44 +18,21 @@ const keyBytesMax = 64 * 1024;
 const overheadBytes = 64;
 
 /**
- * A line of `lutra export`.
- * @param {Pair} pair
+ * Divides a file into requests, each of which ends a line if it has one.
+ * @param {Bytes} bytes
+ * @param {number} bytesMax
+ * @returns {Generator<{ piece: Bytes, line: number }>} With the number of its first line.
  */
-export function toLine({ key, value }) {
-  const members = Object.entries({ key, value }).map(([name, bytes]) => {
-    const text = decode(bytes);
-    return text === null ? [`${name}_base64`, toBase64(bytes)] : [name, text];
-  });
-  return `${JSON.stringify(Object.fromEntries(members))}\n`;
-}
-
-/**
- * @param {string} line
- * @returns {Pair | null}
- */
-function parseLine(line) {
-  try {
-    const body = JSON.parse(line);
-    const isPair = ['key', 'value'].every(name => typeof (body[name] ?? body[`${name}_base64`]) === 'string');
-    return isPair ? { key: field(body, 'key'), value: field(body, 'value') } : null;
-  } catch {
-    return null;
-  }
-}
-
-/**
- * Reads the lines of an export; null if the text does not begin with one.
- * @param {string} text
- */
-export function parseLines(text) {
-  if (!parseLine(text.trimStart().split('\n', 1)[0]))
-    return null;
-  return text.split('\n').flatMap((line, at) => {
-    const pair = line.trim() ? parseLine(line) : [];
-    if (!pair)
-      throw new Error(`Line ${at + 1} is not JSON with a key and a value. Nothing was imported.`);
-    return pair;
-  });
+export function* piecesOf(bytes, bytesMax) {
+  let rest = bytes;
+  let line = 1;
+  do {
+    const head = rest.length <= bytesMax ? rest : headOf(rest, bytesMax);
+    const piece = head === rest ? rest : head.subarray(0, head.lastIndexOf(lineFeed) + 1 || head.length);
+    yield { piece, line };
+    line += piece.reduce((lines, byte) => lines + Number(byte === lineFeed), 0);
+    rest = rest.subarray(piece.length);
+  } while (rest.length > 0);
 }
 
 /**
@@ -87,22 +66,27 @@ export function commonFolder(pairs) {
 }
 
 /**
- * The puts that give a folder the values of a file, and the deletions of the keys that the file lacks. Leased keys are never deleted.
+ * The puts that give a folder the values of a file, and the deletions of the keys that the file lacks. Leased keys are left alone.
  * @param {Stored[]} stored
  * @param {Pair[]} pairs The last value of a key counts.
- * @returns {{ puts: Write[], deletions: Write[] }}
+ * @returns {{ puts: Write[], deletions: Write[], leased: Stored[] }} The last are the leased keys that keep another value.
  */
 export function planImport(stored, pairs) {
   const others = new Map(stored.map(each => [toBase64(each.key), each]));
   const puts = [];
-  for (const [name, { key, value }] of new Map(pairs.map(each => [toBase64(each.key), each]))) {
+  const leased = [];
+  for (const [name, { key, value, ttl }] of new Map(pairs.map(each => [toBase64(each.key), each]))) {
     const old = others.get(name);
     others.delete(name);
-    if (!old || !areEqual(old.value, value))
-      puts.push({ key, before: old?.value, after: value, revision: old?.revision ?? 0 });
+    if (old && areEqual(old.value, value))
+      continue;
+    if (old?.isLeased)
+      leased.push(old);
+    else
+      puts.push({ key, before: old?.value, after: value, revision: old?.revision ?? 0, ttl });
   }
   const deletions = [...others.values()].filter(each => !each.isLeased);
-  return { puts, deletions: deletions.map(({ key, value, revision }) => ({ key, before: value, revision })) };
+  return { puts, leased, deletions: deletions.map(({ key, value, revision }) => ({ key, before: value, revision })) };
 }
 
 /**

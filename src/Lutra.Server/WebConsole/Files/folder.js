@@ -10,9 +10,8 @@ import { actionButton, ask, confirmDiscard, fileButton, fill, h, tell, update } 
 import { createField, selectLineOf, setText } from './field.js';
 import { counted, messageOf } from './format.js';
 import { undo } from './revert.js';
-import { confirmNotes, planDocument, renderNotes, tagOf } from './review.js';
+import { confirmMistakes, kindsOf, planDocument, tagOf } from './review.js';
 import { maskDocument } from './secrets.js';
-import { syntaxNotes } from './syntax.js';
 import { exportFolder, importFile } from './transfer.js';
 
 /** @import { Bytes } from './bytes.js' */
@@ -191,8 +190,8 @@ export class FolderPane {
    */
   async #review() {
     const body = this.field.text();
-    const { changes, notes, kept, tag } = await planDocument(this.name, body, true, this.#ended.signal);
-    if (!await confirmNotes(await syntaxNotes(changes)))
+    const { changes, mistakes, kept, tag } = await planDocument(this.name, body, { prune: true, isEdit: true, signal: this.#ended.signal });
+    if (!await confirmMistakes(mistakes))
       return;
     if (this.field.text() !== body)
       return this.#review();
@@ -208,11 +207,12 @@ export class FolderPane {
       text: isConflict
         ? h('strong', { class: 'fault' }, 'Someone changed this folder while you were editing. Saving replaces their changes, as shown.')
         : `All of them change in one revision.${leased}`,
-      content: [renderNotes(notes), renderChanges(changes, this.prefix.length)],
+      content: renderChanges(changes, this.prefix.length),
       button: isConflict ? 'Overwrite theirs' : 'Save',
       isDangerous: isConflict,
       action: async () => {
-        const saved = await call('PUT', this.path, { body, query: { prune: true }, headers: { 'If-Match': tag } }).catch(fault => {
+        const query = { prune: true, allow: kindsOf(mistakes) };
+        const saved = await call('PUT', this.path, { body, query, headers: { 'If-Match': tag } }).catch(fault => {
           throw fault.status === 412 ? new Error('The folder has just changed, so nothing was saved. Cancel and review it again.') : fault;
         });
         if (this.field.text() === body)

@@ -5,6 +5,7 @@ import { encode, field, shellWord, show } from './bytes.js';
 import { changeOf, renderChanges } from './difference.js';
 import { ask, h, tell } from './dom.js';
 import { count, counted } from './format.js';
+import { isLockEntry } from './locks.js';
 import { describeRange } from './ranges.js';
 
 const namesShown = 3;
@@ -18,6 +19,7 @@ const sentences = {
   already_undone: keys => `Keep ${keys}, already as before`,
   changed_since: keys => `Refuse ${keys} that changed since`,
   lease_ended: keys => `Skip ${keys} whose lease has ended`,
+  owned: keys => `Leave ${keys} with a lease alone`,
   state_machine: keys => `Leave out ${keys} of a state machine`,
 };
 
@@ -102,7 +104,7 @@ async function run(route, query, goesOn) {
     const { changes, differences, revision, next } = await change('POST', route, undefined, { ...query, page });
     const steps = changes ?? differences;
     for (const step of steps) {
-      const action = step.state_machine ? 'state_machine' : step.undo ?? step.action;
+      const action = step.state_machine ? 'state_machine' : isOwned(step) ? 'owned' : step.undo ?? step.action;
       const kv = step.kv ?? step.after ?? step.before;
       tally.machine ??= step.state_machine;
       if (['restore', 'delete'].includes(action) && tally.changes.length < changesShown)
@@ -119,6 +121,9 @@ async function run(route, query, goesOn) {
   return { ...tally, isWhole: !page };
 }
 
+/** The node reports the keys that a revert leaves to their owners as changed since. */
+const isOwned = ({ action, before, after }) => action === 'changed_since' && ((after?.lease ?? '0') !== '0' || isLockEntry(before));
+
 /** A step describes the change that it takes back. */
 const reversalOf = ({ type, kv, previous, before, after }) =>
   kv ? changeOf(type === 'put' ? kv : undefined, previous) : changeOf(after, before);
@@ -134,6 +139,7 @@ function summary(tally) {
     [keys('already_undone'), 'Kept', ', already as before.'],
     [keys('changed_since'), 'Refused', ' that changed since.'],
     [keys('lease_ended'), 'Skipped', ' whose lease has ended.'],
+    [keys('owned'), 'Left', ' with a lease alone.'],
     [keys('state_machine'), 'Left out', ` of a state machine. ${machineAdvice(tally)}`],
   ].filter(([number]) => number > 0).map(([number, verb, rest]) => `${verb} ${counted(number, 'key')}${rest}`).join(' ');
 }

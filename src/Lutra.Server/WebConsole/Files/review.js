@@ -1,50 +1,67 @@
-// Asks the node to review a change, with the same code as the command line, and shows its notes.
+// Asks the node to review a change, with the same code as the command line. A mistake stops the write until the user allows it.
 
-import { call, get, send } from './api.js';
+import { call, send } from './api.js';
 import { encode, field, startsWith, toUrl } from './bytes.js';
 import { ask, h } from './dom.js';
-import { messageOf } from './format.js';
-import { syntaxNotes } from './syntax.js';
 
 /**
- * @import { KeyBody } from './api.js'
+ * @import { Caller } from './api.js'
  * @import { Bytes } from './bytes.js'
  * @import { Change } from './difference.js'
- * @typedef {{ key: Bytes, value: Bytes }} Pair
+ * @import { Pair } from './exports.js'
+ * @typedef {{ kind: string, text: string }} Mistake
  */
 
 const secretMarker = encode('lutra:jwe:');
-const [slash] = encode('/');
 const lenient = new TextDecoder();
 
+// More keys are data, and no settings.
+const settingsMax = 16_384;
+const secretsAtOnce = 100;
+
+/** @type {(value?: Bytes) => value is Bytes} */
+const isEncrypted = value => value !== undefined && startsWith(value, secretMarker);
+
+/** @type {(key: Bytes, value: Bytes) => object} A review needs no plain value. */
+const describe = (key, value) => ({ name: lenient.decode(key), secret: isEncrypted(value) ? lenient.decode(value) : undefined });
+
 /**
- * The notes on a change. If the node cannot review it, that is the note, because it must not prevent a save.
- * @param {Pair[]} written
- * @param {Pair[]} replaced The stored keys that the change sets or deletes.
+ * The mistakes that `lutra import` would find.
+ * @param {Caller} caller
+ * @param {Change[]} changes
+ * @param {Pair[]} unchanged The keys of the file that the folder already has.
  * @param {Pair[]} kept The other keys of the folder.
- * @param {Pair[]} beside Keys that are compared only for their spelling.
- * @returns {Promise<string[]>}
+ * @returns {Promise<Mistake[]>}
  */
-export async function reviewKeys(written, replaced, kept, beside = []) {
-  /** @param {Pair[]} pairs A review needs no plain value. */
-  const describe = pairs => pairs.map(({ key, value }) =>
-    ({ name: lenient.decode(key), secret: startsWith(value, secretMarker) ? lenient.decode(value) : undefined }));
-  const json = { written: describe(written), replaced: describe(replaced), kept: describe(kept), beside: describe(beside) };
-  if (kept.length + beside.length === 0 && ![...json.written, ...json.replaced].some(each => each.secret))
-    return [];
-  return call('POST', 'console/review', { json, isRead: true })
-    .catch(fault => [`The change was not compared with the stored secrets and lists. ${messageOf(fault)}`]);
+export async function reviewImport(caller, changes, unchanged, kept) {
+  /** @type {(some: Change[], same?: Pair[], others?: Pair[]) => string} */
+  const bodyOf = (some, same = [], others = []) => JSON.stringify({
+    written: some.flatMap(({ key, after }) => after ? describe(key, after) : []),
+    replaced: some.flatMap(({ key, before }) => before ? describe(key, before) : []),
+    unchanged: same.map(({ key, value }) => describe(key, value)),
+    kept: others.map(({ key, value }) => describe(key, value)),
+  });
+  const review = (/** @type {string} */ body) => call('POST', 'console/review', { body, isRead: true });
+  const whole = changes.length + unchanged.length <= settingsMax && bodyOf(changes, unchanged, kept.slice(0, settingsMax));
+  if (whole && encode(whole).length <= 2 * caller.request_bytes)
+    return review(whole);
+  const secrets = changes.filter(({ before, after }) => isEncrypted(before) || isEncrypted(after));
+  const mistakes = [];
+  for (let at = 0; at < secrets.length; at += secretsAtOnce)
+    mistakes.push(...await review(bodyOf(secrets.slice(at, at + secretsAtOnce))));
+  return mistakes;
 }
 
 /**
- * What `lutra apply` would change and note. A write with the tag makes exactly these changes.
+ * What `lutra apply` would change and refuse. A write with the tag makes exactly these changes.
  * @param {string} prefix
  * @param {string} body
- * @param {boolean} prune
- * @param {AbortSignal} [signal]
+ * @param {{ prune: boolean, isEdit?: boolean, signal?: AbortSignal }} options Only an edit is checked for the syntax of its values.
  */
-export async function planDocument(prefix, body, prune, signal) {
-  const planned = await send('PUT', 'config/', { body, query: { prefix, prune, dry_run: true }, signal });
+export async function planDocument(prefix, body, { prune, isEdit, signal }) {
+  /** @type {Mistake[]} */
+  const mistakes = await call('POST', 'console/document-review', { body, query: { prefix, prune, is_edit: isEdit }, signal, isRead: true });
+  const planned = await send('PUT', 'config/', { body, query: { prefix, prune, allow: kindsOf(mistakes), dry_run: true }, signal });
   /** @type {{ changes: { type: string }[], kept: number }} */
   const plan = JSON.parse(planned.text);
   /** @type {Change[]} */
@@ -53,9 +70,7 @@ export async function planDocument(prefix, body, prune, signal) {
     before: each.type === 'create' ? undefined : field(each, 'before'),
     after: each.type === 'delete' ? undefined : field(each, 'after'),
   }));
-  /** @type {string[]} */
-  const notes = await call('POST', 'console/document-review', { body, query: { prefix, prune }, signal, isRead: true });
-  return { changes, notes, kept: plan.kept, tag: tagOf(planned.headers) };
+  return { changes, mistakes, kept: plan.kept, tag: tagOf(planned.headers) };
 }
 
 /**
@@ -64,36 +79,41 @@ export async function planDocument(prefix, body, prune, signal) {
  */
 export const tagOf = headers => headers.get('ETag')?.replace(/^W\//, '') ?? '';
 
+/**
+ * The parameter that allows these mistakes.
+ * @param {Mistake[]} mistakes
+ */
+export const kindsOf = mistakes => [...new Set(mistakes.map(each => each.kind))].join(',') || undefined;
+
 /** @param {string[]} notes */
 export const renderNotes = notes => notes.length > 0 && h('div', { class: 'notice review' }, notes.map(note => h('p', {}, note)));
 
 /**
- * Asks before a save that has notes.
- * @param {string[]} notes
+ * Asks whether to allow the mistakes, if there are any.
+ * @param {Mistake[]} mistakes
  */
-export const confirmNotes = async notes => notes.length === 0 || await ask({
-  title: 'Save this anyway?', content: renderNotes(notes), button: 'Save anyway', cancel: 'Keep editing', isDangerous: true,
+export const confirmMistakes = async (mistakes, cancel = 'Keep editing') => mistakes.length === 0 || await ask({
+  title: `Allow this kind of mistake: ${kindsOf(mistakes)?.replaceAll(',', ', ')}?`,
+  content: renderNotes(mistakes.map(each => each.text)),
+  button: 'Save anyway',
+  cancel,
+  isDangerous: true,
 });
 
 /**
- * The first keys of a key's folder, without their values.
- * @param {Bytes} key
- * @returns {Promise<Pair[]>}
+ * For the action of a dialog: throws unless the user allows the mistakes.
+ * @param {Mistake[]} mistakes
  */
-async function readBeside(key) {
-  const folder = key.subarray(0, key.lastIndexOf(slash) + 1);
-  // The folder may be wider than the user's permissions.
-  const page = await get('keys', { prefix_base64: toUrl(folder), keys_only: true }).catch(() => ({ keys: [] }));
-  return page.keys.map((/** @type {KeyBody} */ body) => ({ key: field(body, 'key'), value: new Uint8Array() }));
+export async function requireAllowed(mistakes) {
+  if (!await confirmMistakes(mistakes, 'Go back'))
+    throw new Error('Nothing was written.');
 }
 
 /**
- * Reviews the new value of one key, and asks if there are notes.
+ * Reviews the new value of one key as `lutra edit` does, and asks if it has a mistake.
  * @param {Change & { after: Bytes }} change
  */
-export async function confirmValue(change) {
-  const { key, before, after } = change;
-  const replaced = before ? [{ key, value: before }] : [];
-  const notes = await reviewKeys([{ key, value: after }], replaced, [], before ? [] : await readBeside(key));
-  return confirmNotes([...notes, ...await syntaxNotes([change])]);
+export async function confirmValue({ key, before, after }) {
+  const query = { key_base64: toUrl(key), before_bytes: before?.length };
+  return confirmMistakes(await call('POST', 'console/edit-review', { query, body: new Blob([before ?? '', after]), isRead: true }));
 }

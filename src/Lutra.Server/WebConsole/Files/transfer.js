@@ -1,13 +1,12 @@
 // Exports a folder to a file, and imports one.
 
 import { call, change, get, isProblem, send } from './api.js';
-import { decode, encode, field, show, startsWith, toBase64, toUrl } from './bytes.js';
+import { decode, encode, field, fromBase64, show, startsWith, toBase64, toUrl, urlOf } from './bytes.js';
 import { describeChanges, renderChanges } from './difference.js';
 import { ask, download, fill, h, tell, withProgress } from './dom.js';
-import { batchesOf, commonFolder, parseExportedDocument, parseLines, planImport, toLine } from './exports.js';
+import { batchesOf, commonFolder, parseExportedDocument, piecesOf, planImport } from './exports.js';
 import { count, counted, messageOf, size } from './format.js';
-import { isLockEntry } from './locks.js';
-import { planDocument, renderNotes, reviewKeys } from './review.js';
+import { kindsOf, planDocument, renderNotes, requireAllowed, reviewImport } from './review.js';
 
 /**
  * @import { Caller, KeyBody } from './api.js'
@@ -17,6 +16,7 @@ import { planDocument, renderNotes, reviewKeys } from './review.js';
  * @typedef {object} Plan
  * @property {import('./difference.js').Change[]} changes
  * @property {string[]} notes
+ * @property {import('./review.js').Mistake[]} mistakes
  * @property {number} revisions
  * @property {(progress: HTMLElement, signal: AbortSignal) => Promise<number | undefined>} write Returns the revision if it is only one.
  *
@@ -31,16 +31,22 @@ const fileBytesMax = 3 * folderBytesMax;
 // As many as `lutra apply` takes.
 const documentKeysMax = 4096;
 
+/** @type {(keys: number, bytes: number) => void} */
+function checkSize(keys, bytes) {
+  if (keys > keysMax || bytes > folderBytesMax)
+    throw new Error(`The folder has more than ${count(keysMax)} keys or ${size(folderBytesMax)}. Use lutra export and lutra import.`);
+}
+
 /**
- * Reads a folder at one revision. Entries of locks are kept apart: imported without their lease, they would hold the lock forever.
+ * Reads a folder at one revision.
  * @param {Bytes} prefix
+ * @param {number} [revision]
  */
-const readFolder = prefix => withProgress(async report => {
+const readFolder = (prefix, revision) => withProgress(async report => {
   /** @type {Stored[]} */
   const stored = [];
-  const lockEntries = new Set();
   /** @type {import('./api.js').Query} */
-  const query = { prefix_base64: toUrl(prefix) };
+  const query = { prefix_base64: toUrl(prefix), revision };
   let bytes = 0;
   while (true) {
     /** @type {{ keys: KeyBody[], count: number, more: boolean, revision: number }} */
@@ -48,16 +54,12 @@ const readFolder = prefix => withProgress(async report => {
     query.revision ??= page.revision;
     for (const body of page.keys) {
       const pair = { key: field(body, 'key'), value: field(body, 'value') };
-      if (isLockEntry(body))
-        lockEntries.add(toBase64(pair.key));
-      else
-        stored.push({ ...pair, revision: body.revision, isLeased: body.lease !== '0' });
+      stored.push({ ...pair, revision: body.revision, isLeased: body.lease !== '0' });
       bytes += pair.key.length + pair.value.length;
     }
-    if (page.count > keysMax || bytes > folderBytesMax)
-      throw new Error(`The folder has more than ${count(keysMax)} keys or ${size(folderBytesMax)}. Use lutra export and lutra import.`);
+    checkSize(page.count, bytes);
     if (!page.more)
-      return { stored, lockEntries, revision: query.revision };
+      return stored;
     query.after_base64 = toUrl(field(page.keys[page.keys.length - 1], 'key'));
     report(`Read ${counted(stored.length, 'key')} …`);
   }
@@ -69,25 +71,58 @@ const readFolder = prefix => withProgress(async report => {
  */
 export async function exportFolder(prefix, format) {
   const folder = decode(prefix) ?? '';
-  const { stored, revision } = await readFolder(prefix);
-  const text = format === 'document' && stored.length <= documentKeysMax && await readDocument({ prefix: folder, revision });
-  const restored = text ? parseExportedDocument(folder, text) : [];
-  const isExact = text && restored.length === stored.length && planImport(stored, restored).puts.length === 0;
-  const name = `${folder.split('/').filter(Boolean).join('-') || 'keys'}.${isExact ? 'json' : 'jsonl'}`;
-  download(name, new Blob(isExact ? [text] : stored.map(toLine)));
-  tell(`Exported ${counted(stored.length, 'stored key')} to ${name}.`);
+  const { count: keys, revision } = await get('keys', { prefix_base64: toUrl(prefix), count_only: true });
+  checkSize(keys, 0);
+  const asDocument = format === 'document' && keys <= documentKeysMax && await readDocument(prefix, revision);
+  const { parts, written, leftOut } = asDocument || await readLines(prefix, revision);
+  const name = `${folder.split('/').filter(Boolean).join('-') || 'keys'}.${asDocument ? 'json' : 'jsonl'}`;
+  download(name, new Blob(parts));
+  tell(`Exported ${counted(written, 'stored key')} to ${name}${leftOut > 0 ? `, without ${counted(leftOut, 'key')} of locks` : ''}.`);
 }
 
-/** @param {import('./api.js').Query} query */
-async function readDocument(query) {
+/**
+ * Null unless a document restores the folder exactly. It cannot say that a key expires.
+ * @param {Bytes} prefix
+ * @param {number} revision
+ */
+async function readDocument(prefix, revision) {
+  const folder = decode(prefix) ?? '';
   try {
-    return (await send('GET', 'config/', { query })).text;
+    const { text } = await send('GET', 'config/', { query: { prefix: folder, revision } });
+    const stored = await readFolder(prefix, revision);
+    const permanent = stored.filter(each => !each.isLeased);
+    const restored = parseExportedDocument(folder, text);
+    const isExact = restored.length === permanent.length && planImport(permanent, restored).puts.length === 0;
+    return isExact ? { parts: [text], written: permanent.length, leftOut: stored.length - permanent.length } : null;
   } catch (fault) {
     if (isProblem(fault, 'too_large', 'invalid_argument'))
       return null;
     throw fault;
   }
 }
+
+/**
+ * Lets the node write the lines of `lutra export`.
+ * @param {Bytes} prefix
+ * @param {number} revision
+ */
+const readLines = (prefix, revision) => withProgress(async report => {
+  const all = { parts: /** @type {string[]} */ ([]), written: 0, leftOut: 0 };
+  let after;
+  let length = 0;
+  do {
+    /** @type {{ lines: string, keys: number, left_out: number, last?: string }} */
+    const piece = await get('console/export', { prefix_base64: toUrl(prefix), revision, after_base64: after });
+    all.parts.push(piece.lines);
+    all.written += piece.keys;
+    all.leftOut += piece.left_out;
+    length += piece.lines.length;
+    checkSize(all.written, length / 3);
+    after = piece.last && urlOf(piece.last);
+    report(`Read ${counted(all.written, 'key')} …`);
+  } while (after);
+  return all;
+});
 
 /**
  * Shows what a file would change in a folder, asks, and writes it.
@@ -98,10 +133,8 @@ async function readDocument(query) {
  */
 export async function importFile(caller, prefix, file) {
   const folder = decode(prefix) ?? '';
-  const text = await readText(file);
-  const lines = parseLines(text);
-  const fitsRequest = !lines && file.size <= caller.request_bytes;
-  const remarks = [];
+  const { text, lines, remarks } = await readFile(caller, file);
+  const fitsRequest = !lines && encode(text).length <= caller.request_bytes;
   try {
     if (fitsRequest)
       return await confirmImport(prefix, file, await planSettings(folder, text));
@@ -114,7 +147,7 @@ export async function importFile(caller, prefix, file) {
   }
   const read = lines ?? (fitsRequest ? await parseDocument(folder, text) : null) ?? parseExportedDocument(folder, text);
   if (read.length === 0)
-    throw new Error(`${file.name} has no keys.`);
+    throw new Error([`${file.name} has no keys to import.`, ...remarks].join(' '));
   const pairs = await moveInto(prefix, read);
   return pairs ? confirmImport(prefix, file, await planBatches(caller, prefix, pairs, remarks)) : undefined;
 }
@@ -128,15 +161,16 @@ export async function importFile(caller, prefix, file) {
 async function planSettings(prefix, body) {
   /** @type {(prune: boolean) => Promise<Plan>} */
   const plan = async prune => {
-    const { changes, notes, tag } = await planDocument(prefix, body, prune);
+    const { changes, mistakes, tag } = await planDocument(prefix, body, { prune });
+    const query = { prefix, prune, allow: kindsOf(mistakes) };
     const write = async () => {
-      const { revision } = await call('PUT', 'config/', { body, query: { prefix, prune }, headers: { 'If-Match': tag } }).catch(fault => {
+      const { revision } = await call('PUT', 'config/', { body, query, headers: { 'If-Match': tag } }).catch(fault => {
         throw fault.status === 412 ? new Error('The folder has just changed, so nothing was saved. Import the file again.') : fault;
       });
       tell(`The import made ${counted(changes.length, 'change')}.`);
       return revision;
     };
-    return { changes, notes, revisions: 1, write };
+    return { changes, notes: [], mistakes, revisions: 1, write };
   };
   const keeping = await plan(false);
   // A file without settings may empty a list, but not the folder.
@@ -145,7 +179,7 @@ async function planSettings(prefix, body) {
 }
 
 /**
- * Plans keys that are no settings file, or too many for one request. Old elements of lists stay, with a note.
+ * Plans keys that are no settings file, or too many for one request.
  * @param {Caller} caller
  * @param {Bytes} prefix
  * @param {Pair[]} pairs
@@ -153,16 +187,20 @@ async function planSettings(prefix, body) {
  * @returns {Promise<Plans>}
  */
 async function planBatches(caller, prefix, pairs, remarks) {
-  const { stored, lockEntries } = await readFolder(prefix);
-  const written = pairs.filter(({ key }) => !lockEntries.has(toBase64(key)));
-  const { puts, deletions } = planImport(stored, written);
+  const stored = await readFolder(prefix);
+  const { puts, deletions, leased } = planImport(stored, pairs);
+  const notes = leased.length > 0 ? [...remarks, `The import leaves ${counted(leased.length, 'key')} with a lease alone.`] : remarks;
+  const names = new Set(pairs.map(({ key }) => toBase64(key)));
+  const isInFile = (/** @type {Pair} */ { key }) => names.has(toBase64(key));
   /** @type {(writes: Write[]) => Promise<Plan>} */
   const plan = async writes => {
-    const named = new Set([...written, ...writes].map(({ key }) => toBase64(key)));
-    const isNamed = (/** @type {Pair} */ { key }) => named.has(toBase64(key));
+    const written = new Set(writes.map(({ key }) => toBase64(key)));
+    const others = stored.filter(({ key }) => !written.has(toBase64(key)));
+    const mistakes = await reviewImport(caller, writes, others.filter(isInFile), others.filter(each => !isInFile(each)));
     const batches = batchesOf(writes, caller.request_bytes);
-    const notes = [...remarks, ...await reviewKeys(written, stored.filter(isNamed), stored.filter(each => !isNamed(each)))];
-    return { changes: writes, notes, revisions: batches.length, write: (progress, signal) => writeBatches(batches, progress, signal) };
+    /** @type {Plan['write']} */
+    const write = (progress, signal) => writeBatches(batches, progress, signal);
+    return { changes: writes, notes, mistakes, revisions: batches.length, write };
   };
   const keeping = await plan(puts);
   return { keeping, pruning: deletions.length > 0 ? await plan([...puts, ...deletions]) : keeping };
@@ -185,11 +223,11 @@ async function confirmImport(prefix, file, { keeping, pruning }) {
   const deletes = h('input', { type: 'checkbox' });
   const chosen = () => deletes.checked ? pruning : keeping;
   const showPlan = () => {
-    const { changes, notes, revisions } = chosen();
+    const { changes, notes, mistakes, revisions } = chosen();
     // Deletions are listed first, so that a long list does not hide them.
     const listed = [...changes.filter(each => !each.after), ...changes.filter(each => each.after)];
     fill(title, `${describeChanges(changes)} in ${show(prefix)}`);
-    fill(preview, renderNotes(notes),
+    fill(preview, renderNotes([...mistakes.map(each => each.text), ...notes]),
       listed.length > 0 && [h('p', {}, describeRevisions(revisions)), renderChanges(listed, prefix.length)]);
   };
   deletes.onchange = showPlan;
@@ -204,6 +242,8 @@ async function confirmImport(prefix, file, { keeping, pruning }) {
     content: [preview, progress],
     button: 'Save',
     action: async () => {
+      if (!writing)
+        await requireAllowed(chosen().mistakes);
       deletes.disabled = true;
       writing ??= chosen().changes.length > 0 ? chosen().write(progress, closed.signal) : undefined;
       await writing?.catch(fault => isProblem(fault, 'too_large') || Promise.reject(fault));
@@ -219,17 +259,35 @@ const describeRevisions = revisions => revisions === 1
   : `This takes ${count(revisions)} revisions, so readers may see a part of it. Deletions come last. `
     + 'If it is interrupted, import the file again.';
 
-/** @param {File} file */
-async function readText(file) {
+/**
+ * Lets the node decode a file, and read its keys as `lutra import` does.
+ * @param {Caller} caller
+ * @param {File} file
+ * @returns {Promise<{ text: string, lines?: Pair[], remarks: string[] }>} A settings file has only its text.
+ */
+async function readFile(caller, file) {
   if (file.size > fileBytesMax)
     throw new Error(`${file.name} is larger than ${size(fileBytesMax)}. Use lutra import.`);
+  if (/\.(ya?ml|env)$/i.test(file.name))
+    throw new Error(`${file.name} is not JSON. For YAML and .env files, use lutra apply.`);
   const bytes = new Uint8Array(await file.arrayBuffer());
-  // Windows PowerShell writes UTF-16.
-  const isUtf16 = startsWith(bytes, Uint8Array.of(0xff, 0xfe));
-  const text = isUtf16 ? new TextDecoder('utf-16le').decode(bytes) : decode(bytes)?.replace(/^\ufeff/, '');
-  if (text === undefined || /\.(ya?ml|env)$/i.test(file.name))
-    throw new Error(`${file.name} is not JSON in UTF-8. For YAML and .env files, use lutra apply.`);
-  return text;
+  const bytesMax = 2 * caller.request_bytes;
+  const tooLarge = `Above ${size(bytesMax)}, the console needs UTF-8, and a line for each key of an export. Use lutra import.`;
+  const lines = [];
+  const remarks = [];
+  for (const { piece, line } of piecesOf(bytes, bytesMax)) {
+    const request = { body: new Blob([piece]), query: { name: file.name, line }, isRead: true };
+    /** @type {{ keys: { key: string, value: string, ttl: number }[], notes: string[], text?: string }} */
+    const { keys, notes, text } = await call('POST', 'console/read', request)
+      .catch(fault => Promise.reject(file.size > bytesMax && fault.status === 400 ? new Error(`${fault.message} ${tooLarge}`) : fault));
+    if (text !== undefined) {
+      const whole = file.size > bytesMax ? decode(bytes)?.replace(/^\ufeff/, '') : text;
+      return whole === undefined ? Promise.reject(new Error(`${file.name} cannot be read. ${tooLarge}`)) : { text: whole, remarks: [] };
+    }
+    lines.push(keys.map(({ key, value, ttl }) => ({ key: fromBase64(key), value: fromBase64(value), ttl })));
+    remarks.push(...notes);
+  }
+  return { text: '', lines: lines.flat(), remarks };
 }
 
 /**
@@ -269,7 +327,7 @@ async function moveInto(prefix, pairs) {
         throw new Error('Not all keys of the file begin with this prefix.');
     },
   });
-  return isChosen ? pairs.map(({ key, value }) => ({ key: Uint8Array.from([...prefix, ...key.subarray(old.length)]), value })) : null;
+  return isChosen ? pairs.map(pair => ({ ...pair, key: Uint8Array.from([...prefix, ...pair.key.subarray(old.length)]) })) : null;
 }
 
 /**
@@ -286,7 +344,7 @@ async function writeBatches(batches, progress, signal) {
     for (const batch of batches) {
       signal.throwIfAborted();
       progress.textContent = `${count(done)} of ${total} so far …`;
-      const writes = batch.map(({ key, after, revision }) => ({ key: toBase64(key), value: after && toBase64(after), revision }));
+      const writes = batch.map(({ key, after, revision, ttl }) => ({ key: toBase64(key), value: after && toBase64(after), revision, ttl }));
       revisions.push((await change('POST', 'console/import', writes)).revision);
       done += batch.length;
     }

@@ -21,7 +21,9 @@ internal static class RestRows
         .. For(
             User, "GET /status", "GET /leader", "GET /members", "GET /revision", "POST /leases", "GET /doctor", "GET /doctor/cluster",
             "GET /console/cluster", "GET /clients", "POST /console/difference?before_bytes=1 ab",
-            "POST /console/yaml a", "POST /console/settings {'a':'b'}", "POST /console/review {'written':[],'replaced':[],'kept':[]}"),
+            "POST /console/yaml a", "POST /console/settings {'a':'b'}",
+            "POST /console/review {'written':[],'replaced':[],'unchanged':[],'kept':[]}", "POST /console/read {'a':'b'}",
+            "POST /console/edit-review?key={key} a"),
         .. For("self root", "GET /users/{user}"),
         .. For(
             Read, "GET /key?key={key}", "GET /key/{key}", "GET /keys?prefix={key}", "GET /kv/get?key={key}", "GET /kv/get/{key}",
@@ -30,7 +32,7 @@ internal static class RestRows
             "GET /roles/{role}", "GET /console/tree?prefix={key}", "GET /console/search?prefix={key}&contains=a",
             "GET /console/locks?prefix={key}", "GET /usage?prefix={key}", "GET /console/leased?prefix={key}",
             "POST /console/entries ['bS9r']", "GET /console/compare?from={key}&to={key}", "GET /console/copy?from=m/elected/1&to={key}",
-            "POST /console/document-review?prefix={prefix} {'a':'b'}"),
+            "POST /console/document-review?prefix={prefix} {'a':'b'}", "GET /console/export?prefix={key}"),
         .. For(
             Write, "PUT /key?key={key} {'value':''}", "PUT /key/{key} {'value':''}", "DELETE /key?key={key}", "DELETE /key/{key}",
             "DELETE /keys?prefix={key}", "POST /kv/put {'key':'{key}','value':''}", "PUT /kv/put {'key':'{key}','value':''}",

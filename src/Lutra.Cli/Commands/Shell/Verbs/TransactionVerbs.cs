@@ -108,7 +108,9 @@ internal static class TransactionVerbs
                 return shell.Fail(ExitCode.Usage, $"expected if, then or else instead of \"{word}\"");
         }
 
-        var done = await shell.Client.TransactAsync(new TransactionOperation([.. compares], [.. then], [.. otherwise]), default, stop);
+        var transaction = new TransactionOperation([.. compares], [.. then], [.. otherwise]);
+        await TransactionParser.GuardFoldersAsync(shell.Client, transaction, stop);
+        var done = await shell.Client.TransactAsync(transaction, default, stop);
         shell.WriteLine(done.Succeeded ? "then" : "else");
         Show(shell, done);
         return done.Succeeded ? ExitCode.Ok : ExitCode.CompareFailed;

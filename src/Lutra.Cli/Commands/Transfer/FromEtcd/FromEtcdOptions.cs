@@ -8,19 +8,21 @@ using Lutra.Tls;
 namespace Lutra.Cli.Commands.Transfer.FromEtcd;
 
 /// <summary>The options and output of <c>lutra import --from-etcd</c>.</summary>
-internal sealed class FromEtcdOptions
+/// <param name="overwrite">The option that it shares with the import of a file.</param>
+internal sealed class FromEtcdOptions(Option<bool> overwrite)
 {
     private readonly Option<string?> from = new("--from-etcd") { Description = "Copy a running etcd instead of a file: its endpoints, separated by commas", HelpName = "LIST" };
     private readonly KeySelection keys = new(KeyForms.None);
     private readonly Option<string?> into = new("--into-prefix") { Description = "Replace --prefix by this prefix in the copies" };
-    private readonly Option<bool> overwrite = new("--overwrite") { Description = "Make existing keys equal to etcd's, and delete keys that etcd does not have" };
+    private readonly Option<bool> intoRoot = new("--into-root") { Description = "Remove --prefix from the names of the copies" };
+    private readonly BeyondFolderOption beyondFolder = new();
     private readonly Option<bool> withoutUsers = new("--without-users") { Description = "Do not copy users and roles" };
     private readonly Option<string?> user = new("--from-user") { Description = "The user in etcd, as NAME:PASSWORD [LUTRA_FROM_USER]", HelpName = "USER" };
     private readonly Option<string?> ca = new("--from-cacert") { Description = "The CA that must have signed etcd's certificate", HelpName = "FILE" };
     private readonly Option<string?> certificate = new("--from-cert") { Description = "The client certificate for etcd", HelpName = "FILE" };
     private readonly Option<string?> key = new("--from-key") { Description = "The private key of --from-cert", HelpName = "FILE" };
 
-    private Option[] Others => [keys.Prefix, into, overwrite, withoutUsers, user, ca, certificate, key];
+    private Option[] Others => [keys.Prefix, into, intoRoot, beyondFolder, withoutUsers, user, ca, certificate, key];
 
     public void AddTo(Command command)
     {
@@ -49,7 +51,15 @@ internal sealed class FromEtcdOptions
     {
         var tls = TlsOf(parsed);
         var start = keys.Of(parsed).From.ToArray();
-        var plan = new EtcdCopyPlan(start, parsed.GetValue(into) is { } other ? TextFormat.ToBytes(other) : start, parsed.GetValue(overwrite));
+        keys.RefuseEmpty(parsed);
+        var target = (parsed.GetValue(into), parsed.GetValue(intoRoot)) switch
+        {
+            (not null, true) or ("", _) => throw new UsageException("Specify either --into-prefix with a prefix, or --into-root."),
+            (var other, var isRoot) => isRoot ? "" : other ?? keys.PrefixOf(parsed) ?? "",
+        };
+        var plan = new EtcdCopyPlan(start, TextFormat.ToBytes(target), parsed.GetValue(overwrite));
+        if (plan.Overwrites && beyondFolder.GuardOf(parsed, target) is { } guard)
+            await guard.CheckAsync(client, cancellationToken);
         var endpoints = parsed.GetValue(from)!.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         if (endpoints.Length == 0)
             throw new LutraException(LutraError.InvalidArgument, "--from-etcd is empty. Specify an endpoint, such as: --from-etcd localhost:2379");

@@ -1,8 +1,15 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Unicode;
 using Lutra.Abstractions.Values;
 
-namespace Lutra.Cli.Commands.Transfer;
+namespace Lutra.Server.Copies;
+
+/// <summary>A key of a file.</summary>
+/// <param name="Line">Where its object begins.</param>
+/// <param name="TtlSeconds">0 if it does not expire; null if the file does not say.</param>
+/// <param name="Lease">The lease that it had in its store, or 0; null if the file does not say.</param>
+internal sealed record ImportLine(PutOperation Put, long Line, long? TtlSeconds, long? Lease);
 
 /// <summary>A JSON object with a key and a value, while it is read.</summary>
 /// <param name="line">Where the object begins.</param>
@@ -12,6 +19,8 @@ internal sealed class ImportEntry(long line, bool isEtcd)
     private readonly bool isInEtcdList = isEtcd;
     private byte[]? key;
     private byte[]? value;
+    private long? ttlSeconds;
+    private long? lease;
     private bool hasBase64Key;
     private bool hasBase64Value;
     private bool hasFlags;
@@ -61,6 +70,19 @@ internal sealed class ImportEntry(long line, bool isEtcd)
             case "mod_revision":
                 IsEtcd = true;
                 break;
+            case "ttl":
+                ttlSeconds = Number(ref reader) is >= 0 and var seconds ? seconds : throw new FormatException("its \"ttl\" is negative");
+                hasOtherProperties = true;
+                break;
+            case "lease":
+                lease = Number(ref reader);
+                hasOtherProperties = true;
+                break;
+            case "create_revision":
+                // Responses name every lease.
+                lease ??= 0;
+                hasOtherProperties = true;
+                break;
             case "header":
                 hasHeader = true;
                 break;
@@ -80,16 +102,24 @@ internal sealed class ImportEntry(long line, bool isEtcd)
     }
 
     /// <exception cref="FormatException">The key or the value is missing or invalid.</exception>
-    public PutOperation ToPut()
+    public ImportLine ToLine()
     {
         if (key is null)
             throw new FormatException("it has no \"key\"");
         if (value is null && !IsEtcd)
             throw new FormatException("it has no \"value\"");
-        return new PutOperation(
+        var put = new PutOperation(
             hasBase64Key || IsEtcd ? FromBase64(key, "key") : key,
             hasBase64Value || IsEtcd || IsConsul ? FromBase64(value ?? [], "value") : value);
+        return new ImportLine(put, line, ttlSeconds, IsEtcd || IsConsul ? lease ?? 0 : lease);
     }
+
+    // etcd's gateway writes numbers as strings.
+    private long Number(ref Utf8JsonReader reader) =>
+        reader.TokenType is JsonTokenType.Number or JsonTokenType.String
+        && long.TryParse(reader.ValueSpan, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : throw new FormatException($"\"{Property}\" is not a whole number");
 
     private byte[] Text(ref Utf8JsonReader reader)
     {

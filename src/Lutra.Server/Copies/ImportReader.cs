@@ -1,9 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using Lutra.Abstractions.Values;
-using Lutra.Cli.Input;
 
-namespace Lutra.Cli.Commands.Transfer;
+namespace Lutra.Server.Copies;
 
 /// <summary>A part of the input cannot be imported.</summary>
 internal sealed class ImportException(long line, string reason) : Exception(reason)
@@ -20,6 +19,8 @@ internal sealed class ImportException(long line, string reason) : Exception(reas
 /// <param name="line">The number of the first line.</param>
 internal sealed class ImportReader(Stream input, long line = 1)
 {
+    public static readonly JsonReaderOptions Options = new() { AllowMultipleValues = true, AllowTrailingCommas = true };
+
     private const int BufferBytes = 64 * 1024;
 
     /// <summary>A longer string cannot be part of a request, even if each byte is escaped.</summary>
@@ -35,13 +36,14 @@ internal sealed class ImportReader(Stream input, long line = 1)
     private long firstLine;
     private int skippedDepth = -1;
     private (string Name, long Line)? format;
-    private JsonReaderState state = new(new JsonReaderOptions { AllowMultipleValues = true, AllowTrailingCommas = true });
+    private JsonReaderState state = new(Options);
 
-    /// <summary>The last response in the input was cut off at a limit. Earlier ones may be pages that it continues.</summary>
-    public bool IsPartial { get; private set; }
+    // Where the last response begins, if it was cut off at a limit. Earlier ones may be pages that it continues.
+    private long? partialLine;
 
-    /// <summary>Some entry has a value. etcd omits empty values, so its output with <c>--keys-only</c> is valid input.</summary>
-    public bool HasValues { get; private set; }
+    // etcd omits empty values, so each entry of its output with --keys-only is valid.
+    private bool hasKeys;
+    private bool hasValues;
 
     /// <summary>The input has a list, in whose middle reading cannot start.</summary>
     public bool HasList { get; private set; }
@@ -64,26 +66,32 @@ internal sealed class ImportReader(Stream input, long line = 1)
 
     /// <summary>Returns the next key and value, or null at the end.</summary>
     /// <exception cref="ImportException">The input is invalid.</exception>
-    public async ValueTask<(PutOperation Put, long Line)?> ReadAsync(CancellationToken cancellationToken)
+    public async ValueTask<ImportLine?> ReadAsync(CancellationToken cancellationToken)
     {
         while (true)
         {
             if (Parse() is { } found)
                 return found;
             if (hasEnded)
-                return null;
+                break;
             await FillAsync(cancellationToken);
         }
+
+        if (partialLine is { } partial)
+            throw new ImportException(partial, "it is a partial result (\"more\":true), so keys are missing. Export it without a limit");
+        return hasKeys && !hasValues
+            ? throw new ImportException(firstLine, "no key has a value, as after --keys-only. Export them with their values")
+            : null;
     }
 
-    private (PutOperation Put, long Line)? Parse()
+    private ImportLine? Parse()
     {
         firstLine = firstLine == 0 ? line : firstLine;
         if (hasEnded && open.Count == 0 && buffer.AsSpan(start, end - start).IndexOfAnyExcept(" \t\r\n"u8) < 0)
             return null;
         var reader = new Utf8JsonReader(buffer.AsSpan(start, end - start), hasEnded, state);
         var counted = 0;
-        (PutOperation, long)? found = null;
+        ImportLine? found = null;
         try
         {
             while (found is null && reader.Read())
@@ -111,7 +119,7 @@ internal sealed class ImportReader(Stream input, long line = 1)
         return found;
     }
 
-    private (PutOperation, long)? Take(ref Utf8JsonReader reader)
+    private ImportLine? Take(ref Utf8JsonReader reader)
     {
         var token = reader.TokenType;
         if (skippedDepth >= 0)
@@ -139,11 +147,12 @@ internal sealed class ImportReader(Stream input, long line = 1)
                 open.Pop();
                 return null;
             case JsonTokenType.EndObject:
-                var found = entry!.IsList ? null : ToPut(entry);
-                IsPartial = entry.IsList ? entry.HasMore : IsPartial;
-                HasValues |= entry.HasValue;
+                var found = entry!.IsList ? null : ToLine(entry);
+                if (entry.IsList)
+                    partialLine = entry.HasMore ? entry.Line : null;
+                (hasKeys, hasValues) = (hasKeys || found is not null, hasValues || entry.HasValue);
                 open.Pop();
-                return found is null ? null : (found, entry.Line);
+                return found;
         }
 
         if (entry is null)
@@ -155,11 +164,11 @@ internal sealed class ImportReader(Stream input, long line = 1)
     }
 
     // An edited entry can look like one of another format, and its value would be stored in the wrong encoding.
-    private PutOperation ToPut(ImportEntry entry)
+    private ImportLine ToLine(ImportEntry entry)
     {
         if (entry.InferredFormat is { } name && (format ??= (name, entry.Line)) is var first && name != first.Name)
             throw new FormatException($"it is {name}, but line {first.Line} is {first.Name}; a file must have one format");
-        return entry.ToPut();
+        return entry.ToLine();
     }
 
     private async Task FillAsync(CancellationToken cancellationToken)
@@ -195,7 +204,8 @@ internal sealed class ImportReader(Stream input, long line = 1)
     {
         try
         {
-            var reader = new ImportReader(new MemoryStream(TextFormat.Utf8.GetBytes(text)));
+            var strict = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+            var reader = new ImportReader(new MemoryStream(strict.GetBytes(text)));
             var found = reader.ReadAsync(CancellationToken.None).AsTask().GetAwaiter().GetResult() ?? throw new FormatException("it is empty");
             return reader.ReadAsync(CancellationToken.None).AsTask().GetAwaiter().GetResult() is null ? found.Put : throw new FormatException("it has more than one key");
         }

@@ -1,0 +1,146 @@
+using Lutra.Abstractions.History;
+using Lutra.Cli.Input;
+using Lutra.Server.Copies;
+
+namespace Lutra.Cli.Commands.Transfer;
+
+/// <summary>One reading of an import's file. It compares the keys with the store in batches, and reviews or writes them.</summary>
+/// <param name="overwrites">Whether it replaces the values that differ.</param>
+/// <param name="review">Null: it writes.</param>
+internal sealed class ImportPass(ILutraClient client, bool overwrites, ImportReview? review)
+{
+    private const int BatchKeysMax = 100;
+    private const int BatchBytesMax = 512 * 1024;
+    private const int AttemptsMax = 10;
+
+    private readonly Dictionary<string, ImportLine> batch = new(StringComparer.Ordinal);
+
+    // The revisions of its own writes. Of a key that the file has twice, the last value counts.
+    private readonly HashSet<Revision> written = [];
+    private long batchBytes;
+
+    private enum Outcome
+    {
+        Created,
+        Replaced,
+        Equal,
+        Leased,
+        Differing,
+    }
+
+    public ImportFilter Filter { get; } = new();
+
+    public long Created { get; private set; }
+
+    public long Replaced { get; private set; }
+
+    public long Equal { get; private set; }
+
+    /// <summary>The stored keys that keep another value, because they have a lease.</summary>
+    public KeyCount Leased { get; } = new();
+
+    /// <summary>The stored keys that keep another value, because it does not overwrite.</summary>
+    public KeyCount Differing { get; } = new();
+
+    /// <param name="first">The line to begin with.</param>
+    /// <param name="moved">Called after each batch.</param>
+    public async Task<ImportPass> RunAsync(ImportReader reader, long first, Action moved, CancellationToken cancellationToken)
+    {
+        // The first line that is not in the store yet.
+        var next = first;
+        try
+        {
+            await reader.SkipToAsync(first, cancellationToken);
+            while (await reader.ReadAsync(cancellationToken) is { } line)
+            {
+                if (!Filter.Takes(line))
+                    continue;
+
+                // A transaction cannot put a key twice. It has each key in a compare too.
+                var (name, size) = (Convert.ToHexString(line.Put.Key.Span), (2 * line.Put.Key.Length) + line.Put.Value.Length);
+                if (batch.ContainsKey(name) || batch.Count == BatchKeysMax || batchBytes + size > BatchBytesMax)
+                {
+                    await FlushAsync(cancellationToken);
+                    next = line.Line;
+                    moved();
+                }
+
+                batch.Add(name, line);
+                batchBytes += size;
+            }
+
+            await FlushAsync(cancellationToken);
+            return this;
+        }
+        catch (ImportException fault)
+        {
+            var advice = Created + Equal + batch.Count == 0 ? $" {FileKind.SettingsAdvice}" : "";
+            throw new LutraException(
+                LutraError.InvalidArgument, $"Line {fault.Line} cannot be imported: {fault.Message}. {Progress()}{advice}", fault);
+        }
+        catch (LutraException fault)
+        {
+            throw new LutraException(fault.Error, $"{fault.Message} {Progress()}", fault);
+        }
+
+        string Progress() => review is not null ? "Nothing was imported."
+            : $"The lines before {next} were imported: {(reader.HasList ? "import the file again" : $"continue with --from-line {next}")}.";
+    }
+
+    private async Task FlushAsync(CancellationToken cancellationToken)
+    {
+        ImportLine[] lines = [.. batch.Values];
+        for (var attempts = 1; !await TryFlushAsync(lines, cancellationToken); attempts++)
+        {
+            if (attempts == AttemptsMax)
+                throw new LutraException(LutraError.Overloaded, "Others keep changing the keys that are being imported.");
+        }
+
+        batch.Clear();
+        batchBytes = 0;
+    }
+
+    /// <returns>False if somebody has changed one of the keys since it was read.</returns>
+    private async Task<bool> TryFlushAsync(ImportLine[] lines, CancellationToken cancellationToken)
+    {
+        var keys = lines.Select(line => line.Put.Key);
+        var stored = await new RevertWriter(client, dropsEndedLeases: false).ReadAsync(keys, keysOnly: false, cancellationToken);
+        var steps = lines.Zip(stored, (line, old) => (Line: line, Old: old, Outcome: OutcomeOf(line, old))).ToList();
+        ImportedKey[] writes =
+        [
+            .. steps.Where(step => step.Outcome is Outcome.Created or Outcome.Replaced)
+                .Select(step => ImportedKey.Of(step.Line, step.Old?.ModRevision.Value ?? 0)),
+        ];
+        if (review is null && writes.Length > 0)
+        {
+            if (await ImportedKey.TryWriteAsync(client, writes, cancellationToken) is not { } revision)
+                return false;
+            written.Add(revision);
+        }
+
+        steps.ForEach(step => Count(step.Line, step.Old, step.Outcome));
+        return true;
+    }
+
+    private Outcome OutcomeOf(ImportLine line, KeyValue? stored) => stored switch
+    {
+        null => Outcome.Created,
+        _ when stored.Value.Span.SequenceEqual(line.Put.Value.Span) => Outcome.Equal,
+        { Lease: not 0 } => Outcome.Leased,
+        _ => overwrites || written.Contains(stored.ModRevision) ? Outcome.Replaced : Outcome.Differing,
+    };
+
+    private void Count(ImportLine line, KeyValue? stored, Outcome outcome)
+    {
+        var isWrite = outcome is Outcome.Created or Outcome.Replaced;
+        review?.Add(stored, isWrite ? new KeyValue(line.Put.Key, line.Put.Value, default, default, Version: 1) : null, line.Line);
+        if (outcome == Outcome.Created)
+            Created++;
+        else if (outcome == Outcome.Replaced)
+            Replaced++;
+        else if (outcome == Outcome.Equal)
+            Equal++;
+        else
+            (outcome == Outcome.Leased ? Leased : Differing).Add(line.Put.Key.Span);
+    }
+}
