@@ -1,4 +1,4 @@
-# The values from which deploy/kubernetes/lutra.yaml is rendered. They generate no secret, and match the manifest of 0.2.0.
+# The values from which deploy/kubernetes/lutra.yaml is rendered. They generate no secret.
 image:
   # Users replace only the name of the image, and then it must be pulled.
   pullPolicy: IfNotPresent
@@ -6,6 +6,8 @@ tls:
   mode: perPod
   existingSecret: lutra-certs
 auth:
-  enabled: false
+  # No pod starts without this Secret, so applying the manifest to an open cluster does not enable users by itself.
+  existingSecret: lutra-auth
 retention:
-  keep: 0
+  # The nodes' default, which discards nothing in a cluster that has never had it.
+  keep: ""

@@ -24,7 +24,7 @@ data:
   members: "3"
   join: "false"
   acceptOlderCopy: "false"
-  pods: "88e40fc378549131"
+  pods: "e69b004e7a3c0b4d"
 ---
 # Source: lutra/templates/services.yaml
 apiVersion: v1
@@ -113,8 +113,8 @@ spec:
             - --peer-cert-file=/certs/$(POD_NAME)-peer.crt
             - --peer-key-file=/certs/$(POD_NAME)-peer.key
             - --peer-trusted-ca-file=/certs/peer-ca.crt
+            - --initial-root-password-file=/auth/password
             - --auto-compaction-mode=periodic
-            - --auto-compaction-retention=0
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
@@ -127,6 +127,9 @@ spec:
             # For client commands in "kubectl exec".
             - { name: LUTRA_ENDPOINTS, value: "https://$(POD_NAME).lutra-peers:2379" }
             - { name: LUTRA_CACERT, value: /certs/ca.crt }
+            - name: ROOT_PASSWORD
+              valueFrom: { secretKeyRef: { name: lutra-auth, key: password } }
+            - { name: LUTRA_USER, value: "root:$(ROOT_PASSWORD)" }
           ports:
             - { name: client, containerPort: 2379 }
             - { name: metrics, containerPort: 2381 }
@@ -164,10 +167,13 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tmp, mountPath: /tmp }
+            - { name: auth, mountPath: /auth, readOnly: true }
             - { name: certs, mountPath: /certs, readOnly: true }
       volumes:
         # For "lutra snapshot restore -".
         - { name: tmp, emptyDir: {} }
+        - name: auth
+          secret: { secretName: lutra-auth, defaultMode: 288 } # 0440
         - name: certs
           secret: { secretName: lutra-certs, defaultMode: 288 } # 0440
   volumeClaimTemplates:

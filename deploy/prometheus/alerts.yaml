@@ -77,17 +77,6 @@ groups:
           severity: critical
         annotations:
           summary: "An alarm makes {{ $labels.job }} refuse writes. Run lutra doctor."
-      # Only the backup's writer has this finding, so once the alert fires, it outlasts a change of the writer.
-      - alert: LutraStartedEmpty
-        expr: |
-          max by (namespace, job) (lutra_findings{code="started_empty"}) > 0
-          or max by (namespace, job) (max_over_time(lutra_findings{code="started_empty"}[1m])) > 0
-            and on (namespace, job) ALERTS{alertname="LutraStartedEmpty", alertstate="firing"}
-        for: 30s
-        labels:
-          severity: critical
-        annotations:
-          summary: "{{ $labels.job }} has started empty, although its backup has data. Restore it, or run lutra backup acknowledge."
       - alert: LutraHistoryFillsDisk
         expr: lutra_history_bytes > lutra_disk_free_bytes
         for: 5m

@@ -36,7 +36,8 @@ peers:
   existingSecret: ""
 
 auth:
-  # Enable authentication with the user root before the first client is served.
+  # Enable authentication with the user root before the first client is served. false opens the store to the whole
+  # network (--insecure-listen), unless tls.clientCertAuth or follow.endpoints is set.
   enabled: true
   # A Secret with the key "password". Default: Helm generates one.
   existingSecret: ""
@@ -56,9 +57,11 @@ acceptOlderCopy: false
 
 retention:
   # How much history to keep: a duration (periodic) or a number of revisions (revision). 0 keeps everything.
+  # "": 30d in a cluster that was created empty, otherwise everything.
   mode: periodic
   keep: 1h
-  # The approximate maximum size of the history; the limit that is reached first applies. Recommended: keep 30d and size 2Gi.
+  # The approximate maximum size of the history; the limit that is reached first applies.
+  # Default: a tenth of the volume or a quarter of the quota in a cluster that was created empty, unless keep is 0.
   size: ""
 
 backup:

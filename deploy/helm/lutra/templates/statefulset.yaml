@@ -84,9 +84,10 @@ spec:
             - --peers={{ include "lutra.peers" . }}
             - --auto-membership
             - --dir={{ .Values.persistence.directory }}
-            {{- if eq $mode "disabled" }}
+            {{- if or (eq $mode "disabled") (not (or .Values.auth.enabled .Values.tls.clientCertAuth $follow.endpoints)) }}
             - --insecure-listen
-            {{- else }}
+            {{- end }}
+            {{- if ne $mode "disabled" }}
             - --cert-file=/certs/{{ $certificate }}.crt
             - --key-file=/certs/{{ $certificate }}.key
             {{- end }}
@@ -120,7 +121,9 @@ spec:
             - --follow-key=/follow-cert/tls.key
             {{- end }}
             - --auto-compaction-mode={{ .Values.retention.mode }}
-            - --auto-compaction-retention={{ include "lutra.scalar" .Values.retention.keep }}
+            {{- with include "lutra.scalar" .Values.retention.keep }}
+            - --auto-compaction-retention={{ . }}
+            {{- end }}
             {{- with .Values.retention.size }}
             - --auto-compaction-size={{ include "lutra.scalar" . }}
             {{- end }}

@@ -49,6 +49,10 @@
 {{- if and $follow.endpoints .Values.auth.enabled }}
 {{- fail "follow.endpoints needs auth.enabled=false: a standby gets its users from the source, and requires a login if that does." }}
 {{- end }}
+{{- $isOpen := or (eq $tls.mode "disabled") (has "--insecure-listen" (.Values.extraArgs | default list)) }}
+{{- if and $follow.endpoints (not (or $follow.userSecret $follow.certSecret $tls.clientCertAuth $isOpen)) }}
+{{- fail "Anybody could use this standby. Set follow.userSecret or tls.clientCertAuth, or add --insecure-listen to extraArgs." }}
+{{- end }}
 {{- $hasUser := and (.Values.podSecurityContext).runAsUser (not (.Capabilities.APIVersions.Has "security.openshift.io/v1")) }}
 {{- if and $backup.setOwner (not (and $backup.existingClaim $hasUser)) }}
 {{- fail "backup.setOwner needs backup.existingClaim and podSecurityContext.runAsUser, and is not available on OpenShift." }}
