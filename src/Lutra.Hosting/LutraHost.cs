@@ -105,6 +105,8 @@ internal sealed class LutraHost : IAsyncDisposable
         {
             // The server starts first, because a refused start must not leave a new cluster in the directory.
             server = await LutraServer.StartAsync(Node, api, cancellationToken);
+            if (Node.Lifecycle.Users.Demand is { } demand && StartsWithoutUsers(options))
+                throw ListenException.Refused(demand.Refusal(options.Names));
             await Node.StartAsync(cancellationToken);
             await Node.Lifecycle.WaitForCreationAsync(CancellationToken.None);
         }
@@ -113,6 +115,11 @@ internal sealed class LutraHost : IAsyncDisposable
             started.SetResult();
         }
     }
+
+    /// <summary>Whether the node would create an empty cluster of its own, in which nothing enables authentication.</summary>
+    private bool StartsWithoutUsers(LutraNodeOptions options) =>
+        bootstrap is null && options is { Peers.Count: 0, Join: false, Follower: null or { HasCredentials: false } }
+        && StoredNodes.Find(options.Directory, options.Label) is null or { HasCluster: false, IsRestored: false };
 
     private async Task StopOnceAsync()
     {

@@ -75,6 +75,7 @@ public sealed class LutraServer : IAsyncDisposable
         var names = node.Options.Names;
         var addresses = ServerAddresses.Of(options, names);
         var address = addresses.First;
+        var demand = Exposure.Check(addresses.Reachable, options, node.Options) ?? options.Auth.Demand;
 
         // By default the host would read settings files from the current folder and watch it, which is often the data folder.
         var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { Args = ["--hostBuilder:reloadConfigOnChange=false"] });
@@ -103,6 +104,7 @@ public sealed class LutraServer : IAsyncDisposable
         {
             var logger = kestrel.ApplicationServices.GetRequiredService<ILoggerFactory>().CreateLogger("Lutra.Server");
             serverTls = options.Tls is { } given ? new ServerTls(given, names, options.Rest.Time, line => logger.TlsStatus(line)) : null;
+            node.Lifecycle.ClientTls = serverTls?.Credentials ?? node.Lifecycle.ClientTls;
             KestrelSetup.Apply(kestrel, addresses, options, accounts, connectionsMax, connection => http2!.ServeAsync(connection), serverTls, logger);
         });
 
@@ -112,6 +114,10 @@ public sealed class LutraServer : IAsyncDisposable
             var logger = application.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Lutra.Server");
             var authenticator = new Authenticator(options.Auth);
             application.Lifetime.ApplicationStopped.Register(authenticator.Dispose);
+            if (demand is not null && node is { HasCaughtUp: true, Auth.IsEnabled: false })
+                throw ListenException.Refused(demand.Refusal(names));
+            if (demand is not null)
+                authenticator.Require(node, demand);
             var drain = application.Services.GetRequiredService<ServerDrain>();
             AccessRecords.Attach(node, application.Services.GetRequiredService<ILoggerFactory>(), application.Lifetime.ApplicationStopped);
             var slowRequests = new SlowRequestLog(logger, options.Etcd.Time, node.Options);
@@ -137,6 +143,7 @@ public sealed class LutraServer : IAsyncDisposable
                 ConnectionsMax = connectionsMax,
                 Findings = () => reports.Check.Findings,
                 Certificates = serverTls?.Credentials,
+                RequiresCertificates = options.Tls is { ClientCertificateRequired: true },
             };
             var gateway = new EtcdGateway(etcd, logger);
             var certificates = options.Tls is { } tls ? new CertificateCheck(tls.ClientCertificateRequired, names) : null;

@@ -55,7 +55,7 @@ internal sealed class CertificateAuthority : IDisposable
         while (link is not null && link.Subject != link.Issuer && !chain.Contains(link))
         {
             chain.Add(link);
-            link = all.FirstOrDefault(issuer => CertificateInUse.HasIssued(issuer, chain[^1]));
+            link = all.Where(issuer => CertificateInUse.HasIssued(issuer, chain[^1])).MaxBy(issuer => issuer.NotAfter);
         }
 
         return new(own, string.Concat(chain.Select(each => each.ExportCertificatePem() + "\n")));

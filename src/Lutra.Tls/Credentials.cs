@@ -53,6 +53,9 @@ internal sealed class Credentials
 
     internal TlsFiles Files => files;
 
+    /// <summary>Kept by the server that uses these credentials.</summary>
+    internal TlsConnections Connections { get; } = new();
+
     /// <summary>Why the files could not be loaded at the last check; null if they are in use.</summary>
     internal string? ReloadFault { get; private set; }
 

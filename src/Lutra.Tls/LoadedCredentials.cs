@@ -30,7 +30,7 @@ internal sealed record LoadedCredentials(SslStreamCertificateContext? Own, X509C
     {
         try
         {
-            return Own?.TargetCertificate.MatchesHostname(host, allowWildcards: true, allowCommonName: true) ?? true;
+            return Own?.TargetCertificate.MatchesHostname(host, allowWildcards: true, allowCommonName: false) ?? true;
         }
         catch (Exception invalid) when (invalid is ArgumentException or CryptographicException)
         {
@@ -54,8 +54,11 @@ internal sealed record LoadedCredentials(SslStreamCertificateContext? Own, X509C
             try
             {
                 var leaf = WithKey(one, key);
+
+                // Without a trust of its own, .NET would prefer the machine's certificates to those of the file.
+                var trust = SslCertificateTrust.CreateForX509Collection([.. all]);
                 all.Remove(one);
-                return SslStreamCertificateContext.Create(leaf, all, offline: true);
+                return SslStreamCertificateContext.Create(leaf, all, offline: true, trust);
             }
             catch (Exception fault) when (fault is CryptographicException or ArgumentException)
             {

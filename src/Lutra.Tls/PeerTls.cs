@@ -112,7 +112,7 @@ internal sealed class PeerTls : IPeerTls
 
     /// <summary>Whether a certificate of this CA is accepted for a peer, whatever name it has.</summary>
     internal bool AcceptsAllOf(X509Certificate2 ca) => options is { AllowedCommonNames: [], AllowedHosts: [] }
-        && own.Current.Trusted is { } trusted
+        && own.Last.Trusted is { } trusted
         && trusted.Any(one => one.GetPublicKey().AsSpan().SequenceEqual(ca.GetPublicKey()) || CertificateInUse.HasIssued(one, ca));
 
     /// <summary>This node's credentials with the CAs of servers added. The same object until a file changes.</summary>

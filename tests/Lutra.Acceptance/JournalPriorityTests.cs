@@ -29,7 +29,7 @@ public sealed class JournalPriorityTests : IDisposable
     {
         var run = await RunAsync(
             ErrorId, "serve", $"--dir={folder.Path}", $"--port={LoopbackPorts.Next()}", $"--log-format={format}", "--until-input-ends");
-        Assert.Matches("(?m)^<4>.*ETCD_ROOT_PASSWORD is ignored", run.StandardError);
+        Assert.Matches("(?m)^<4>.*ETCD_LISTEN_CLIENT_URLS is ignored", run.StandardError);
         Assert.Matches("(?m)^<6>.*Listening on", run.StandardError);
         Assert.All(run.StandardError.Trim().Split('\n'), line => Assert.Matches($"^<[46]>{beginning}", line));
     }
@@ -55,7 +55,7 @@ public sealed class JournalPriorityTests : IDisposable
 
     // The password causes a warning.
     private LutraProcess Start(string journal, params string[] arguments) => folder.Add(LutraProcess.Under(
-        ["env", "ETCD_ROOT_PASSWORD=unused", "sh", "-c", $"export JOURNAL_STREAM={journal}; exec \"$@\"", "sh"], arguments));
+        ["env", "ETCD_LISTEN_CLIENT_URLS=a", "sh", "-c", $"export JOURNAL_STREAM={journal}; exec \"$@\"", "sh"], arguments));
 
     private async Task<LutraProcess> RunAsync(string journal, params string[] arguments)
     {

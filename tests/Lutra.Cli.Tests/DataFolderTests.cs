@@ -38,10 +38,13 @@ public sealed class DataFolderTests : IDisposable
     }
 
     [Fact]
-    public void A_new_node_warns_of_a_volume_of_Bitnami_at_its_data_directory()
+    public void A_new_node_is_refused_beside_a_volume_of_Bitnami_at_its_data_directory()
     {
         File.WriteAllText(Path.Combine(Directory.CreateDirectory($"{folder}/data/member/snap").FullName, "db"), "");
-        Assert.Contains("contains etcd's data", Assert.Single(Parse("a").Warnings), StringComparison.Ordinal);
+        List<string> errors = [];
+        EtcdCommand.Parse([$"--data-dir={folder}"], new Dictionary<string, string>(), errors);
+        EtcdCommand.Parse([$"--data-dir={folder}", "--create-cluster"], new Dictionary<string, string>(), errors);
+        Assert.Contains("contains etcd's data", Assert.Single(errors), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -51,6 +51,34 @@ public sealed class RotationTests : IAsyncLifetime
         Assert.InRange((cluster.Certificate("db1/credentials/server.crt").NotAfter.ToUniversalTime() - DateTime.UtcNow).TotalDays, 89, 91);
     }
 
+    [Fact]
+    public async Task The_first_round_has_the_new_password_and_the_others_keep_it()
+    {
+        var leaked = await File.ReadAllTextAsync(cluster.In("root-password"));
+        KeepOnlyMachines();
+        HashSet<string> passwords = [];
+        foreach (var round in (string[])["begin", "begin", "switch", "finish"])
+        {
+            await cluster.InitAsync("--rotate", round);
+            passwords.Add(await File.ReadAllTextAsync(cluster.In("db1/credentials/root-password")));
+        }
+
+        Assert.NotEqual(leaked, Assert.Single(passwords));
+    }
+
+    [Fact]
+    public async Task The_directory_that_is_copied_is_open_to_the_service_whatever_mode_it_was_fetched_with()
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no modes.");
+        if (OperatingSystem.IsWindows())
+            return;
+        KeepOnlyMachines();
+        File.SetUnixFileMode(cluster.In("db1/credentials"), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        await cluster.InitAsync("--rotate", "begin");
+        Assert.True(File.GetUnixFileMode(cluster.In("db1/credentials")).HasFlag(UnixFileMode.GroupRead | UnixFileMode.GroupExecute));
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(cluster.In("db1/credentials/root-password")));
+    }
+
     [Theory]
     [InlineData(0, "--rotate=switch", "has not begun")]
     [InlineData(0, "db3", Manual.ReplacingAll)]

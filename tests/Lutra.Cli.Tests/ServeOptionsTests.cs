@@ -245,9 +245,9 @@ public sealed class ServeOptionsTests
     [Theory]
     [InlineData("0.0.0.0:2", "", false)]
     [InlineData("0.0.0.0:2", "insecure-listen", true)]
-    [InlineData("0.0.0.0:2", "peer-auto-tls", true)]
+    [InlineData("0.0.0.0:2", "peer-auto-tls", false)]
     [InlineData("127.0.0.1:2", "", true)]
-    public void Peers_are_served_beyond_this_machine_only_with_TLS_or_permission(string listen, string option, bool isAllowed)
+    public void Peers_are_served_beyond_this_machine_only_with_credentials_or_permission(string listen, string option, bool isAllowed)
     {
         var flags = new Dictionary<string, string> { ["peer-addr"] = "localhost:2", ["peer-listen"] = listen };
         if (option.Length > 0)

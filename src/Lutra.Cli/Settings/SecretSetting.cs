@@ -15,9 +15,9 @@ internal static class SecretSetting
         {
             if (option.FileOf is not { } secret || values.OriginOf(option) is not { } origin)
                 continue;
-            if (values.OriginOf(secret) is { } direct)
-                errors.Add($"{direct} and {origin} cannot be combined.");
             var content = Read(new Setting(values.Get(option)!, origin), isText: secret != OptionTable.PeerSecret, errors);
+            if (values.OriginOf(secret) is { } direct && values.Get(secret) != content)
+                errors.Add($"{direct} and {origin} cannot be combined.");
             values = values.With(secret, content, origin);
 
             // A standby reads its file again when the password has changed.
@@ -26,6 +26,18 @@ internal static class SecretSetting
         }
 
         return values;
+    }
+
+    /// <summary>Refuses a secret that was set but is empty, as when a template passes a variable that is not defined.</summary>
+    /// <param name="emptyOriginOf">Where an option was given without a value, or null.</param>
+    public static void RefuseEmpty(OptionValues values, Func<OptionInfo, string?> emptyOriginOf, List<string> errors)
+    {
+        foreach (var ways in OptionTable.All.OfType<TextOption>().GroupBy(option => option.FileOf ?? option))
+        {
+            var isMissed = ways.Key.IsSecret && !ways.Any(values.Has) && (ways.Key.Needs is not { } needed || values.Has(needed));
+            if (isMissed && ways.Select(emptyOriginOf).FirstOrDefault(origin => origin is not null) is { } empty)
+                errors.Add($"{empty} is empty, so it would protect nothing. Give it a value, or remove it.");
+        }
     }
 
     /// <param name="isText">False: any bytes will do, because nobody types them and all members read them alike.</param>

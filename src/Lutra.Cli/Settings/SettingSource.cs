@@ -26,6 +26,10 @@ internal sealed class SettingSource(
         return values;
     }
 
+    /// <summary>The variable or the line that names an option without a value, or null.</summary>
+    public string? FindEmpty(OptionInfo option) =>
+        environment(EnvironmentName(option.Key)) is "" ? EnvironmentName(option.Key) : file?.FindEmpty(option.Key);
+
     private Setting? Find(OptionInfo option)
     {
         if (flags.TryGetValue(option.Key, out var given))

@@ -12,6 +12,7 @@ internal sealed class SettingsFile
     private const int ErrorsMax = 20;
 
     private readonly Dictionary<string, Setting> settings = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> emptyLines = new(StringComparer.Ordinal);
     private readonly string path;
 
     private SettingsFile(string path) => this.path = path;
@@ -52,6 +53,9 @@ internal sealed class SettingsFile
 
     public Setting? Find(string name) => settings.GetValueOrDefault(name);
 
+    /// <summary>Where the option has no value, which counts as not set; or null.</summary>
+    public string? FindEmpty(string name) => emptyLines.GetValueOrDefault(name);
+
     /// <summary>The option that a line sets; null for a comment or an invalid line.</summary>
     public static string? OptionIn(string line, IReadOnlyDictionary<string, string> names) =>
         line.Split('=', 2) is [var name, _] ? names.GetValueOrDefault(Normalise(name.Trim())) : null;
@@ -79,7 +83,9 @@ internal sealed class SettingsFile
 
         if (Value(line[(equals + 1)..].Trim()) is not { } value)
             errors.Add($"{Origin()}: the value of \"{given}\" has a quote that is not closed, or text after the closing quote.");
-        else if (value.Length > 0 && !settings.TryAdd(name, new Setting(value, Origin())))
+        else if (value.Length == 0)
+            emptyLines[name] = $"\"{given}\" in {Origin()}";
+        else if (!settings.TryAdd(name, new Setting(value, Origin())))
             errors.Add($"{Origin()} sets \"{given}\" again (first in {settings[name].Origin}).");
 
         string Origin() => $"{path} line {number}";

@@ -16,8 +16,18 @@ namespace Lutra.Keyspace.Snapshots;
 /// </summary>
 internal sealed class SalvagedState
 {
+    // The entries of the users if IsLocked.
+    private static readonly (byte[] Key, byte[] Value)[] Lock =
+    [
+        .. AuthTable.EntriesOf(new AuthState(
+            isEnabled: true, revision: 2,
+            AuthState.Initial.Users.Add(AuthState.Root, new UserAccount(AuthState.Root, "", NoPassword: false, [AuthState.Root])),
+            AuthState.Initial.Roles, AuthState.Initial.Issuers, AuthState.Initial.Quotas)),
+    ];
+
     private readonly TableStore tables;
     private readonly StateRecord state;
+    private readonly bool wasOpen;
     private readonly HashSet<long> leases = [];
     private readonly SortedSet<byte[]> attachments = new(ReadableKeys.Order);
     private readonly SortedSet<byte[]> omitted = new(ReadableKeys.Order);
@@ -44,6 +54,7 @@ internal sealed class SalvagedState
         try
         {
             using var view = tables.Pin();
+            wasOpen = !view.TryGet(TableKeys.Auth, ulong.MaxValue, out _, out var sum) || !AuthRecords.ReadSum(sum).IsEnabled;
             AuthTable.Load(view);
         }
         catch (DamagedFileException)
@@ -79,8 +90,11 @@ internal sealed class SalvagedState
     /// <summary>The state record is lost. The revision is the highest readable one, and only lost keys with a known name count.</summary>
     public bool HasLostCounts { get; }
 
-    /// <summary>Some users or roles may be lost, so all are left out and authentication is disabled.</summary>
+    /// <summary>Some users or roles may be lost, so all are left out.</summary>
     public bool HasLostUsers { get; }
+
+    /// <summary>Authentication may have been enabled, so it is, with only a root who has no password yet.</summary>
+    public bool IsLocked => HasLostUsers && !wasOpen;
 
     /// <summary>The lost keys whose names are known. Some may have been deleted anyway.</summary>
     public IEnumerable<byte[]> LostKeys => omitted.Where(key => key[0] == TableKeys.User).Select(key => key[1..]);
@@ -92,7 +106,7 @@ internal sealed class SalvagedState
     public List<LostKeys> LostRanges { get; } = [];
 
     /// <summary>At least the number of entries.</summary>
-    public long EntryCount { get; private set; } = 1;
+    public long EntryCount { get; private set; } = 1 + Lock.Length;
 
     public ISnapshotEntries Open(ClusterId cluster, long nowMillis) =>
         new Cursor(new SnapshotHeader(cluster, tables.Applied, Revision, nowMillis, tables.Sizes.TableBytes), Entries().GetEnumerator());
@@ -161,16 +175,22 @@ internal sealed class SalvagedState
 
     private IEnumerable<TableEntry> Entries()
     {
-        var (index, record, unsent) = (tables.Applied.Index.Value, new ByteWriter(), new Queue<byte[]>(attachments));
+        var (index, record) = (tables.Applied.Index.Value, new ByteWriter());
+        var made = new Queue<TableEntry>(attachments.Select(key => new TableEntry(key, index, AttachmentRecord.AttachedBytes))
+            .Concat((IsLocked ? Lock : []).Select(entry => new TableEntry(entry.Key, index, entry.Value)))
+            .OrderBy(entry => entry.Key, ReadableKeys.Order));
         (state with { Keys = Keys, Leases = Leases, ClearedAt = 0, AwaitsJump = false }).Write(record);
         yield return new TableEntry(TableKeys.State.ToArray(), index, record.WrittenMemory);
         foreach (var key in Candidates(_ => { }).Where(key => !omitted.Contains(key)))
         {
-            while (key[0] > TableKeys.LeaseKeys && unsent.TryDequeue(out var attachment))
-                yield return new TableEntry(attachment, index, AttachmentRecord.AttachedBytes);
+            while (made.TryPeek(out var next) && ReadableKeys.Order.Compare(next.Key, key) < 0)
+                yield return made.Dequeue();
             if (Find(key) is { } entry)
                 yield return entry;
         }
+
+        foreach (var entry in made)
+            yield return entry;
     }
 
     private sealed record TableEntry(byte[] Key, ulong Version, ReadOnlyMemory<byte> Value);

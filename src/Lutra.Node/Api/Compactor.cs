@@ -20,29 +20,31 @@ internal sealed class Compactor : IDisposable
         _ = RunAsync(interval, revisionAt);
     }
 
-    /// <summary>Null if the node's options limit neither the age nor the number of revisions.</summary>
+    /// <summary>Null if neither the age nor the number of revisions can have a limit.</summary>
     /// <param name="expiredRevision">The newest revision that is older than the retention.</param>
     public static Compactor? Start(CallerNode node, Func<long> expiredRevision, Action<NodeEvent>? log)
     {
         var options = node.Options;
-        if (options is { HistoryRetention: null, HistoryRetentionRevisions: 0 })
+        var (age, revisions, _) = HistoryLimits.Of(options);
+        if (age is null && revisions == 0 && !HistoryLimits.MayHaveDefaults(options))
             return null;
-        var schedule = new CompactionSchedule(options.HistoryRetention, options.HistoryRetentionRevisions);
+
+        // No revision expires in a cluster that has no default.
+        var schedule = new CompactionSchedule(revisions > 0 ? null : age ?? HistoryLimits.AgeDefault, revisions);
         return new Compactor(node, schedule.CheckInterval, RevisionAt, log);
 
         long RevisionAt(TimeSpan now) => IsLeader(node) ? schedule.NextCompaction(now, node.Revision.Value, expiredRevision()) : 0;
     }
 
-    /// <summary>Null if the node's options do not limit the size of the history.</summary>
     /// <param name="excessRevision">See <see cref="HistorySize.ExcessRevision"/>.</param>
-    public static Compactor? StartForSize(CallerNode node, Func<long> excessRevision, Action<NodeEvent>? log)
-    {
-        if (node.Options is not { HistoryRetentionBytes: > 0 } options)
-            return null;
-        return new Compactor(
-            node, options.Tuning.HistoryCheckInterval, _ => IsLeader(node) ? excessRevision() : 0, log,
-            $", because the history exceeded {options.Names[OptionTable.AutoCompactionSize]}");
-    }
+    public static Compactor StartForSize(CallerNode node, Func<long> excessRevision, Action<NodeEvent>? log) => new(
+        node, node.Options.Tuning.HistoryCheckInterval, _ => IsLeader(node) ? excessRevision() : 0, log,
+        $", because the history exceeded {node.Options.Names[OptionTable.AutoCompactionSize]}");
+
+    /// <param name="revisionForRoom">See <see cref="HistorySize.RevisionForRoom"/>. Writes are waiting for it.</param>
+    public static Compactor StartForRoom(CallerNode node, Func<long> revisionForRoom, Action<NodeEvent>? log) => new(
+        node, TimeSpan.FromMilliseconds(250), _ => IsLeader(node) ? revisionForRoom() : 0,
+        line => log?.Invoke(line with { Level = NodeEventLevel.Warning }), ", because the disk or the quota is nearly full");
 
     public void Dispose() => stop.Cancel();
 

@@ -43,6 +43,7 @@ internal sealed class ClusterCreation(FormationState state, Random random, Actio
         { AutoMembership: true, Join: true } =>
             $"Waiting for an existing cluster, because {state.Self.Names[OptionTable.Join]} forbids creating one.",
         _ when Call is { } call => call,
+        _ when ObjectionOfHost is { } objection => objection,
         _ when IsListening => "Waiting for members of an existing cluster to connect before creating a new one.",
         _ => null,
     };
@@ -52,6 +53,8 @@ internal sealed class ClusterCreation(FormationState state, Random random, Actio
         : state.Callers.Values.FirstOrDefault() is { } member ? FormationText.Called(member, state.Self.Names)
         : UnidentifiedCaller is { } host ? FormationText.CalledByUnidentified(host, state.Self.Names)
         : null;
+
+    public string? ObjectionOfHost => state.Self.BaseState == 0 ? state.Self.Objection() : null;
 
     // Such a call proves nothing, so it counts only while it is repeated, and only where nobody else must agree to a new cluster.
     private string? UnidentifiedCaller =>
@@ -185,6 +188,8 @@ internal sealed class ClusterCreation(FormationState state, Random random, Actio
         var cluster = new ClusterId(new UInt128(Draw(), Draw()));
         if (state.Self.BaseState != 0)
             cluster = RevisionClock.Stamp(cluster, state.Self.WallMillis());
+        else if (state.Self.LimitsNewClusters)
+            cluster = HistoryLimits.Mark(cluster);
         return new ClusterProposal(ballot, cluster, new Configuration(members, []));
     }
 

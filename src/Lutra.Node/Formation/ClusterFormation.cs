@@ -15,6 +15,9 @@ internal sealed class ClusterFormation
     /// <summary>The interval for repeating messages that may be lost.</summary>
     public const int RepeatMs = 250;
 
+    // How long clients are held while the host objects to a new cluster. It does so until it has seen the backup.
+    private const int PatienceMs = 2000;
+
     private readonly FormationState state;
     private readonly ClusterCreation creation;
     private readonly ClusterJoining joining;
@@ -79,7 +82,8 @@ internal sealed class ClusterFormation
 
     /// <summary>The node lists no other, and creates its cluster within a second unless a member of an existing one calls.</summary>
     public bool IsAboutToCreate =>
-        Outcome is null && state.Self is { Join: false, AutoMembership: false } && !state.Others.Any() && creation.Call is null;
+        Outcome is null && state.Self is { Join: false, AutoMembership: false } && !state.Others.Any() && creation.Call is null
+        && (creation.ObjectionOfHost is null || state.ListenedMs < PatienceMs);
 
     private bool ListsMember => state.Others.Any(configured => configured.Hello is { HasBegun: true });
 

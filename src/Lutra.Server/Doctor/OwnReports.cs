@@ -12,6 +12,8 @@ namespace Lutra.Server.Doctor;
 /// <param name="clientTls">Returns the certificates of the address for clients; null without TLS.</param>
 internal sealed class OwnReports(LutraNode node, LutraServerOptions? server, NodeHistory history, Func<Credentials?> clientTls)
 {
+    private const int HostsMax = 20;
+
     private static readonly TimeSpan TimeoutMin = TimeSpan.FromSeconds(1.5);
 
     // Shorter than the silence after which a peer's connection is closed, and than the difference between clocks that is reported.
@@ -47,6 +49,9 @@ internal sealed class OwnReports(LutraNode node, LutraServerOptions? server, Nod
         if (clientTls() is { } credentials)
         {
             report.AddCertificates(credentials, node.Options.Address, forPeers: false, isForRoot);
+            var old = credentials.Connections.OpenedUnderOtherCa(credentials.Current.Own!.TargetCertificate);
+            report.OldConnections = old.Length;
+            report.OldConnectionHosts = isForRoot && old.Length > 0 ? string.Join(", ", old.Distinct().Order().Take(HostsMax)) : null;
             report.CertificateEnd = credentials.Current.Own?.TargetCertificate.NotAfter;
         }
 

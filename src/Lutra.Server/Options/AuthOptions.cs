@@ -1,3 +1,5 @@
+using Lutra.Node.Api.Host;
+
 namespace Lutra.Server.Auth;
 
 /// <summary>How callers authenticate.</summary>
@@ -14,4 +16,7 @@ public sealed record AuthOptions
 
     /// <summary>Completes once the host has enabled authentication. Until then, clients are refused while it is disabled.</summary>
     internal Task? Bootstrap { get; init; }
+
+    /// <summary>A reason of the host to refuse clients while authentication is disabled, or null.</summary>
+    internal UsersDemand? Demand { get; init; }
 }

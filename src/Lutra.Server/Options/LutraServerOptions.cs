@@ -33,7 +33,9 @@ public sealed record LutraServerOptions
     /// <summary>Clients are served only at <see cref="Sockets"/>, and <see cref="Address"/> is not bound.</summary>
     internal bool HasOnlySockets { get; init; }
 
-    /// <summary>Allows listening beyond this machine without TLS. Anyone on the network can then read and write everything.</summary>
+    /// <summary>
+    /// Allows other machines to connect without TLS or credentials. Without users, anyone on the network can read and write everything.
+    /// </summary>
     public bool InsecureListen { get; init; }
 
     /// <summary>

@@ -1,8 +1,10 @@
 using System.Buffers;
+using Lutra.Node.Api.Host;
 using Lutra.Server.Auth;
 using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Logging;
+using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -17,11 +19,18 @@ public static class LutraEndpoints
 {
     private static readonly SearchValues<char> NotInPrefixes = SearchValues.Create("{}%?# ");
 
+    private static readonly UsersDemand Unguarded = new(
+        "Every visitor of the application can reach the routes of MapLutra", "add RequireAuthorization() or AllowAnonymous() to MapLutra");
+
     /// <summary>
     /// Maps the REST API of <paramref name="node"/> under <paramref name="prefix"/> (such as <c>"/store"</c>; <c>""</c> is the root). The
     /// host routes requests first, so a key with dot segments must be sent as <c>/key?key_base64=</c>. Lower limits of the host apply, such
     /// as Kestrel's default request line of 8 KiB. Peers cannot connect through it.
     /// </summary>
+    /// <remarks>
+    /// The store must have authentication enabled, unless the routes have the host's authorization or <c>AllowAnonymous()</c>. Otherwise
+    /// they refuse every caller, and a node that has data stops.
+    /// </remarks>
     /// <returns>For conventions, such as authorization.</returns>
     public static IEndpointConventionBuilder MapLutra(
         this IEndpointRouteBuilder endpoints, LutraNode node, string prefix = "", RestFaceOptions? options = null,
@@ -49,8 +58,21 @@ public static class LutraEndpoints
                 .WithDisplayName($"Lutra {path.Template}").WithMetadata(path);
         }
 
+        // Conventions are known only when the endpoints are built, which routing would put off until the first request.
+        ((IEndpointConventionBuilder)group).Finally(endpoint =>
+        {
+            if (!IsDecidedByHost(endpoint, services))
+                authenticator.Require(node, Unguarded);
+        });
+        services.GetService<IHostApplicationLifetime>()?.ApplicationStarted
+            .Register(() => _ = services.GetService<EndpointDataSource>()?.Endpoints);
         return group;
     }
+
+    private static bool IsDecidedByHost(EndpointBuilder endpoint, IServiceProvider services) =>
+        endpoint.Metadata.Any(each => each is IAllowAnonymous or IAuthorizeData or AuthorizationPolicy or IAuthorizationRequirementData)
+        || endpoint.Metadata.OfType<RestPath>().Any(path => path.Routes.All(route => route.Access == RequiredAccess.None))
+        || services.GetService<IAuthorizationPolicyProvider>()?.GetFallbackPolicyAsync().GetAwaiter().GetResult() is not null;
 
     // The host has collapsed dot segments before it authorized the request, so it takes /key/a/../../health for /health.
     private static RouteMatch Find(HttpContext http, RestPath authorized)

@@ -44,7 +44,7 @@ internal sealed class RestApi
         SlowRequests = new SlowRequestLog(logger, options.Time, node.Options);
         stopping.Register(() => SlowRequests.Stop());
         Peers = new PeerStreamHandler(options.PeerDoor, logger, stopping);
-        Health = new HealthChecks(node, options, draining ?? stopping);
+        Health = new HealthChecks(node, authenticator, options, draining ?? stopping);
     }
 
     /// <summary>The node without any permission checks.</summary>
@@ -80,6 +80,8 @@ internal sealed class RestApi
 
     /// <summary>The certificates of the address for clients; null without TLS, or if the host application has them.</summary>
     public Lutra.Tls.Credentials? Certificates { get; init; }
+
+    public bool RequiresCertificates { get; init; }
 
     public HttpMetrics HttpMetrics { get; } = new();
 

@@ -212,9 +212,9 @@ internal sealed class RestCall(
 
     private void CheckRefusedHeaders()
     {
-        if (route.Refuses.HasFlag(RouteHeaders.IdempotencyKey) && Http.Request.Headers.ContainsKey(LutraHeaders.IdempotencyKey))
+        if (route.RefusesIdempotencyKey && Http.Request.Headers.ContainsKey(LutraHeaders.IdempotencyKey))
             throw new RefusedException(Problem.Malformed("This route does not support Idempotency-Key."));
-        if (route.Refuses.HasFlag(RouteHeaders.Preconditions) && !Precondition.Read(Http.Request.Headers).IsEmpty)
-            throw new RefusedException(Problem.Malformed("This route has no entity tag. For a conditional write, use /txn."));
+        if (route.Method != "GET" && !route.Honors.HasFlag(RouteHeaders.Preconditions) && !Precondition.Read(Http.Request.Headers).IsEmpty)
+            throw new RefusedException(Problem.Malformed("This route has no entity tag. For a conditional write, use compares in /txn."));
     }
 }

@@ -17,11 +17,11 @@ internal sealed record RestRoute(string Method, string Template, RequiredAccess 
     /// <summary>Whether clients decide how long it takes, as for a watch or a lock. It then never counts as slow.</summary>
     public bool IsLongRunning { get; init; }
 
-    /// <summary>The headers that the handler acts on. <see cref="RestCall"/> gives it no others.</summary>
+    /// <summary>The headers that the handler acts on. <see cref="RestCall"/> hides the others, and refuses a write's condition.</summary>
     public RouteHeaders Honors { get; init; }
 
-    /// <summary>The headers that are an error. Those that a route neither honors nor refuses have no effect.</summary>
-    public RouteHeaders Refuses { get; init; }
+    /// <summary>The header is an error. Otherwise it has no effect on a route that does not honor it.</summary>
+    public bool RefusesIdempotencyKey { get; init; }
 
     /// <summary>Whether HEAD is answered like GET, but without the body.</summary>
     public bool AllowsHead { get; init; }

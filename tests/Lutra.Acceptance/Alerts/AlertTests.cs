@@ -341,28 +341,12 @@ public sealed class AlertTests
     }
 
     [Fact]
-    public async Task A_cluster_that_starts_empty_over_its_backup_and_then_gets_an_alarm()
+    public async Task A_cluster_that_gets_an_alarm()
     {
-        using var folder = new ProcessFolder();
-        await using var cluster = await RealCluster.StartAsync(3, [.. Small, $"--backup-to={folder.Path}/backup"]);
+        await using var cluster = await RealCluster.StartAsync(3, Small);
         using var prometheus = Scrape(cluster);
         await cluster.Client.PutAsync("name", "otter");
-        await prometheus.UntilAsync($"time() - lutra_backup_age_seconds > {DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 5}");
-        await prometheus.QuietAsync("LutraStartedEmpty", "LutraAlarmActive");
-
-        cluster.KillAll();
-        foreach (var node in cluster.All)
-            Directory.Delete(cluster.DataDirectory(node), recursive: true);
-        cluster.StartAll();
-        await prometheus.FiresAsync("LutraStartedEmpty");
-
-        // On a busy machine, the writer of the backup may report too late.
-        await Poll.ValueAsync(
-            () => LutraProcess.RunAsync(["doctor", $"--endpoints={cluster.Endpoints}", "--timeout=60"]),
-            doctor => doctor.ExitCode == 1 && doctor.Output.Contains("has started empty", StringComparison.Ordinal));
-
-        await cluster.PostAsync("/backup/acknowledge", "");
-        await prometheus.QuietAsync("LutraStartedEmpty");
+        await prometheus.QuietAsync("LutraAlarmActive");
 
         await cluster.PostAsync("/v3/maintenance/alarm", """{"action":"ACTIVATE","memberID":"5","alarm":"NOSPACE"}""");
         await prometheus.FiresAsync("LutraAlarmActive");

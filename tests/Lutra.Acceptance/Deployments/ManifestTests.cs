@@ -4,11 +4,12 @@ namespace Lutra.Acceptance.Deployments;
 public sealed class ManifestTests : KubernetesTest
 {
     [Fact]
-    public async Task The_documented_installation_scales_and_enables_authentication()
+    public async Task The_documented_installation_scales_and_needs_a_password()
     {
         await Cluster.StartAsync();
         await Cluster.ShellAsync(Manual.Commands("getting-started/install.md", "lutra cert init"));
-        await using var load = new ServiceLoad(Cluster, await Cluster.SecretAsync("lutra-certs", "ca.crt"), "PASSWORD");
+        var password = await Cluster.SecretAsync("lutra-auth", "password");
+        await using var load = new ServiceLoad(Cluster, await Cluster.SecretAsync("lutra-certs", "ca.crt"), password);
         await load.CheckAsync(3);
         foreach (var replicas in new[] { 5, 3, 5, 3 })
         {
@@ -16,8 +17,6 @@ public sealed class ManifestTests : KubernetesTest
             await load.CheckAsync(replicas);
         }
 
-        await Cluster.ShellAsync(Manual.Commands("operating/kubernetes.md", "kubectl set env"));
-        await load.CheckAsync(3, "--user=root:PASSWORD");
-        Assert.Equal(6, (await Cluster.FirstPod.TryExecAsync("lutra", "keys")).ExitCode);
+        Assert.Equal(6, (await Cluster.FirstPod.TryExecAsync("env", "-u", "LUTRA_USER", "lutra", "keys")).ExitCode);
     }
 }

@@ -48,7 +48,7 @@ public sealed class OwnNameTests : IDisposable
     [Fact]
     public async Task A_node_that_listens_only_on_loopback_says_so_in_its_log_in_status_and_in_doctor()
     {
-        var node = Start(1, "serve", "--id=1", "--peer-addr=db1:2380", "--peers=1=db1:2380,2=db2:2380,3=unknown:2380");
+        var node = Start(1, "serve", "--id=1", "--peer-addr=db1:2380", "--insecure-listen", "--peers=1=db1:2380,2=db2:2380,3=unknown:2380");
         await node.UntilOutputAsync(Explanation);
         await node.UntilOutputAsync("(the name unknown cannot be resolved");
         foreach (var command in (string[])["status", "doctor"])

@@ -25,7 +25,7 @@ public sealed class SyncTests : IDisposable
     [Fact]
     public async Task D07_a_node_its_backup_a_snapshot_and_every_restore_leave_nothing_unsynced()
     {
-        var (data, backup, snapshot) = (In("new/data"), In("other/backup"), In("store.snapshot"));
+        var (data, backup, snapshot) = (In("new/data"), In("backup"), In("store.snapshot"));
         var node = Serve($"--dir={data}", $"--backup-to={backup}", "--memtable-size=65536");
         var patient = new LutraClientOptions { Endpoints = [new Uri($"http://localhost:{port}")], Timeout = Patience };
         await using (var client = new LutraClient(patient))

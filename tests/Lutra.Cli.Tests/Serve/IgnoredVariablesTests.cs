@@ -9,8 +9,6 @@ public sealed class IgnoredVariablesTests
     [Theory]
     [InlineData("ETCD_LISTEN_CLIENT_URLS", "run 'lutra etcd'")]
     [InlineData("ETCD_ADVERTISE_CLIENT_URLS", "run 'lutra etcd'")]
-    [InlineData("ETCD_ROOT_PASSWORD", "does not enable authentication. .* set LUTRA_INITIAL_ROOT_PASSWORD\\.")]
-    [InlineData("ETCD_ROOT_PASSWORD_FILE", "set LUTRA_INITIAL_ROOT_PASSWORD_FILE\\.")]
     public void Serve_warns_of_a_variable_that_it_ignores(string variable, string advice)
     {
         var warning = Assert.Single(WarningsOfServe(variable));
@@ -21,26 +19,29 @@ public sealed class IgnoredVariablesTests
     [Fact]
     public void The_variables_that_Kubernetes_sets_for_a_service_called_etcd_are_no_mistake() => Assert.Empty(WarningsOfServe("ETCD_PORT"));
 
-    [Fact]
-    public void In_etcds_place_the_password_gets_a_warning_until_the_advice_is_followed()
+    [Theory]
+    [InlineData("ETCD_ROOT_PASSWORD", "hunter2", null, "LUTRA_INITIAL_ROOT_PASSWORD,")]
+    [InlineData("ETCD_ROOT_PASSWORD_FILE", "/run/password", "yes", "LUTRA_INITIAL_ROOT_PASSWORD_FILE,")]
+    [InlineData("ETCD_ROOT_PASSWORD", "", null, "LUTRA_INITIAL_ROOT_PASSWORD,")]
+    [InlineData("ETCD_ROOT_PASSWORD", "", "yes", null)]
+    public void Bitnamis_password_demands_users_and_enables_none(string variable, string value, string? allowsNone, string? advice)
     {
-        var variables = new Dictionary<string, string>
-        {
-            ["ETCD_LISTEN_CLIENT_URLS"] = "http://localhost:2379",
-            ["ETCD_ADVERTISE_CLIENT_URLS"] = "http://localhost:2379",
-            ["ETCD_ROOT_PASSWORD"] = "hunter2",
-        };
-        Assert.StartsWith("ETCD_ROOT_PASSWORD ", Assert.Single(EtcdCommand.Parse([], variables, []).Warnings), StringComparison.Ordinal);
-
-        variables["LUTRA_INITIAL_ROOT_PASSWORD"] = "";
-        Assert.Contains(" is empty", EtcdCommand.Parse([], variables, []).Warnings[^1], StringComparison.Ordinal);
-
-        variables["LUTRA_INITIAL_ROOT_PASSWORD"] = "hunter2";
+        var variables = new Dictionary<string, string> { [variable] = value, ["ALLOW_NONE_AUTHENTICATION"] = allowsNone ?? "" };
         var options = EtcdCommand.Parse([], variables, []);
-        Assert.Empty(options.Warnings);
-        Assert.Equal("hunter2", options.Node.Get(OptionTable.InitialRootPassword));
+        Assert.Null(options.Node.Get(OptionTable.InitialRootPassword));
+        Assert.Equal(advice is not null, options.Api.Auth.Demand is not null);
+        Assert.Contains(advice ?? "", options.Api.Auth.Demand?.Refusal(OptionNames.Etcd) ?? "", StringComparison.Ordinal);
     }
 
-    private static IReadOnlyList<string> WarningsOfServe(string variable) =>
-        IgnoredVariables.Of(new LutraNodeOptions { Mode = NodeMode.Serve }, name => name == variable ? "hunter2" : null);
+    [Fact]
+    public void In_etcds_place_an_empty_password_is_refused()
+    {
+        List<string> errors = [];
+        EtcdCommand.Parse([], new Dictionary<string, string> { ["LUTRA_INITIAL_ROOT_PASSWORD"] = "" }, errors);
+        EtcdCommand.Parse(["--initial-root-password="], new Dictionary<string, string>(), errors);
+        Assert.Equal(2, errors.Count(error => error.Contains(" is empty", StringComparison.Ordinal)));
+    }
+
+    private static IReadOnlyList<string> WarningsOfServe(string variable) => IgnoredVariables.Apply(
+        ServeOptions.From(new LutraNodeOptions { Mode = NodeMode.Serve }, []), name => name == variable ? "hunter2" : null).Warnings;
 }

@@ -73,8 +73,6 @@ internal static class DotnetPage
             Peers = peers, // ["1=db1:7101", "2=db2:7101", "3=db3:7101"]
             ListenForPeers = true,
             PeerSecret = secret,
-            HistoryRetention = TimeSpan.FromDays(30),
-            HistoryRetentionBytes = 2L << 30,
         });
         await node.WaitUntilReadyAsync();
         await node.PutAsync("name", "otter");

@@ -79,26 +79,6 @@ public sealed class HostedBackupTests : IDisposable
         }
     }
 
-    [Theory]
-    [CheckTier]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_cluster_that_starts_empty_says_if_the_backup_has_data(bool hasData)
-    {
-        if (hasData)
-            await BackUpDeletionAsync();
-        var (options, isTold) = (new LutraNodeOptions { InMemory = true, Backup = new BackupOptions($"{folder}/backup") }, false);
-        await using var node = await LutraNode.StartAsync(options, line =>
-        {
-            if (line.Message.Contains("has started empty", StringComparison.Ordinal))
-                isTold = true;
-        });
-        await node.PutAsync("name", "beaver");
-        await Poll.UntilAsync(async () => (await node.ReportAsync(TimeSpan.FromMinutes(1))).Backup is { Oldest: not null });
-        await node.StopAsync();
-        Assert.Equal(hasData, isTold);
-    }
-
     [Fact]
     public void A_node_in_memory_writes_no_backup()
     {

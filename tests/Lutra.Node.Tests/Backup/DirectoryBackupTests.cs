@@ -127,6 +127,7 @@ public sealed class DirectoryBackupTests : IDisposable
     public async Task A_destination_that_hangs_holds_up_neither_writes_nor_the_stop()
     {
         using var hanging = new HangingDestination();
+        await (await StartAsync("old", backup: null)).DisposeAsync();
         await using var node = await StartAsync("old", new BackupOptions(hanging));
         await hanging.Entered.Task;
         await node.PutAsync("a", "1");

@@ -268,7 +268,7 @@ public sealed class OldDataTests : IDisposable
     [Theory]
     [CheckTier]
     [MemberData(nameof(Since), "0.10.0")]
-    public async Task The_record_of_an_empty_start_is_read(string release)
+    public async Task A_cluster_that_has_started_empty_over_its_backup_goes_on(string release)
     {
         await ExtractAsync(release);
         var emptied = Path.Combine(folder, "emptied");
@@ -278,7 +278,8 @@ public sealed class OldDataTests : IDisposable
         var backup = new BackupOptions(Path.Combine(emptied, "backup")) { KeyFile = KeyFile };
         await using var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = emptied, Backup = backup });
         await node.WaitUntilReadyAsync();
-        await Poll.UntilAsync(async () => (await node.ReportAsync(TimeSpan.FromSeconds(30))).Backup?.StartedEmptyOver is not null);
+        await Poll.UntilAsync(async () => (await node.ReportAsync(TimeSpan.FromSeconds(30))).Backup?.Oldest is not null);
+        await node.PutAsync("name", "otter");
     }
 
     private BackupTools Backup(string? keyFile) => new(DirectoryDestination.Existing(BackupDirectory), keyFile, CancellationToken.None);

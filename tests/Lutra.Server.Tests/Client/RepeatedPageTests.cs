@@ -63,7 +63,7 @@ public sealed class RepeatedPageTests(AuthNode node) : IClassFixture<AuthNode>
             else
                 await http.Response.WriteAsync(text);
         }));
-        server.MapLutra(node.Node);
+        server.MapLutra(node.Node).AllowAnonymous();
         await server.StartAsync();
         return server;
     }

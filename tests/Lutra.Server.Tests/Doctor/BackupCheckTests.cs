@@ -54,9 +54,6 @@ public sealed class BackupCheckTests
     [Fact]
     public void Faults_of_the_leader_are_found()
     {
-        Finds(
-            ["Problem: This cluster has started empty, but its backup destination has data: the timeline a-1."],
-            Leader with { StartedEmptyOver = "a-1" }, Follower);
         Finds(["Problem: The newest restorable point of the backup is 5 min old."], Leader with { Age = Nothing.Age }, Follower with { Age = Nothing.Age });
         Finds(["Problem: The backup has no restorable point.", "Warning: The backup is failing on nodes 1, 2."], Nothing with { Failure = "a" }, Nothing with { Failure = "b" });
         Finds(["Warning: The backup has no restorable point."], Nothing with { IsWritingBase = true }, Follower);

@@ -44,7 +44,7 @@ public sealed class CapacityTests : IDisposable
     }
 
     [Theory]
-    [InlineData(0, 0)]
+    [InlineData(-1, 0)]
     [InlineData(60, 1000)]
     [InlineData(null, -1)]
     public void An_invalid_retention_is_refused(int? seconds, long revisions) => Assert.StartsWith(

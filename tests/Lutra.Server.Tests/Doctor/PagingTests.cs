@@ -27,7 +27,6 @@ public sealed partial class PagingTests
         ["quota"] = "LutraQuotaReached",
         ["source_keys_differ"] = "LutraFollowDiffers",
         ["stalled"] = "LutraNodeHangs",
-        ["started_empty"] = "LutraStartedEmpty",
     };
 
     /// <summary>Why there is no critical alert.</summary>

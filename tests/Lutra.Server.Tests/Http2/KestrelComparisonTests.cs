@@ -133,7 +133,7 @@ public sealed class KestrelComparisonTests(KestrelComparisonTests.Servers server
             builder.Logging.ClearProviders();
             builder.WebHost.ConfigureKestrel(options => options.Listen(IPAddress.Loopback, 0, listen => listen.Protocols = HttpProtocols.Http2));
             kestrel = builder.Build();
-            kestrel.MapLutra(Lutra.Store);
+            kestrel.MapLutra(Lutra.Store).AllowAnonymous();
             await kestrel.StartAsync();
         }
 

@@ -18,7 +18,7 @@ public sealed partial class DocumentTests
     {
         await using var node = await LutraNode.StartInMemoryAsync();
         await using var application = WebApplication.CreateSlimBuilder().Build();
-        application.MapLutra(node, "/store");
+        application.MapLutra(node, "/store").AllowAnonymous();
         var mapped =
             from endpoint in ((IEndpointRouteBuilder)application).DataSources.SelectMany(source => source.Endpoints).OfType<RouteEndpoint>()
             let path = endpoint.RoutePattern.RawText!["/store".Length..].Replace("{**", "{", StringComparison.Ordinal)

@@ -27,7 +27,7 @@ public sealed partial class RouteHeaderTests
     [Fact]
     public void The_reference_lists_what_each_route_declares()
     {
-        var declared = RestRoutes.All.Where(route => (route.Honors | route.Refuses) != RouteHeaders.None).Select(route =>
+        var declared = RestRoutes.All.Where(route => route.Honors != RouteHeaders.None || route.RefusesIdempotencyKey).Select(route =>
             $"{route.Name.Split("/{")[0]}: {Cell(route, RouteHeaders.IdempotencyKey)} | {Cell(route, RouteHeaders.Preconditions)}");
         var listed =
             from row in Row().Matches(RepositoryFiles.Read("docs/reference/rest.md"))
@@ -37,7 +37,9 @@ public sealed partial class RouteHeaderTests
     }
 
     private static string Cell(RestRoute route, RouteHeaders header) =>
-        route.Honors.HasFlag(header) ? "yes" : route.Refuses.HasFlag(header) ? "refused" : "no";
+        route.Honors.HasFlag(header) ? "yes"
+        : (header == RouteHeaders.IdempotencyKey ? route.RefusesIdempotencyKey : route.Method != "GET") ? "refused"
+        : "no";
 
     [GeneratedRegex(@"\| `(.+)` \| ((?:yes|no|refused) \| \w+) \|")]
     private static partial Regex Row();

@@ -49,7 +49,7 @@ public sealed class RoutingTests
             http.Response.StatusCode = 403;
             return Task.CompletedTask;
         });
-        application.MapLutra(node, "/store");
+        application.MapLutra(node, "/store").AllowAnonymous();
         await application.StartAsync();
         var port = new Uri(application.Urls.Single()).Port;
         Assert.Equal(200, (await RawHttp.SendAsync(port, "GET", "/store/livez")).Status);

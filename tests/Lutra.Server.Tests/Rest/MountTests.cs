@@ -16,7 +16,7 @@ public sealed class MountTests
         await using var application = await StartAsync(app =>
         {
             app.MapGet("/hello", () => "hello");
-            app.MapLutra(node, "/store");
+            app.MapLutra(node, "/store").AllowAnonymous();
         });
         using var http = Client(application);
         Assert.Equal("hello", await http.GetStringAsync("/hello"));
@@ -36,7 +36,7 @@ public sealed class MountTests
         {
             app.UsePathBase("/base");
             app.UseRouting();
-            app.MapGroup("/group").MapLutra(node, "/store");
+            app.MapGroup("/group").MapLutra(node, "/store").AllowAnonymous();
         });
         using var http = Client(application);
         Assert.Equal("b", await RoundTripAsync(http, "/base/group/store/key/x"));
@@ -48,7 +48,7 @@ public sealed class MountTests
     {
         await using var node = await LutraNode.StartInMemoryAsync();
         await using var application = await StartAsync(
-            app => app.MapLutra(node), kestrel => kestrel.Limits.MaxRequestBodySize = 100);
+            app => app.MapLutra(node).AllowAnonymous(), kestrel => kestrel.Limits.MaxRequestBodySize = 100);
         using var http = Client(application);
         using var content = new ByteArrayContent(new byte[101]);
         content.Headers.ContentType = new("application/octet-stream");
@@ -69,6 +69,57 @@ public sealed class MountTests
         await using var node = await LutraNode.StartInMemoryAsync();
         await using var application = WebApplication.CreateSlimBuilder().Build();
         Assert.Throws<ArgumentException>(() => application.MapLutra(node, prefix));
+    }
+
+    [Fact]
+    public async Task Without_a_decision_of_the_host_only_probes_are_served_until_users_are_enabled()
+    {
+        await using var node = await LutraNode.StartInMemoryAsync();
+        await using var application = await StartAsync(app => app.MapLutra(node));
+        using var http = Client(application);
+        foreach (var path in (string[])["/keys", "/snapshot", "/status", "/readyz?verbose"])
+        {
+            using var refused = await http.GetAsync(path);
+            Assert.Equal(503, (int)refused.StatusCode);
+            Assert.Contains("AllowAnonymous()", await refused.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        }
+
+        Assert.Equal(200, (int)(await http.GetAsync("/livez")).StatusCode);
+        foreach (var change in (AuthChange[])[new AddUser("root", "secret"), new GrantRole("root", "root"), new EnableAuth()])
+            await node.Users.ChangeAsync(change);
+        Assert.Equal(401, (int)(await http.GetAsync("/keys")).StatusCode);
+        Assert.Equal(200, (int)(await http.GetAsync("/readyz")).StatusCode);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_node_with_data_stops_unless_the_host_authorizes_callers(bool isAuthorized)
+    {
+        await using var node = await LutraNode.StartInMemoryAsync();
+        await node.PutAsync("name", "otter");
+        await using var application = await StartAsync(app =>
+        {
+            var group = app.MapGroup("/admin");
+            group.MapLutra(node);
+            if (isAuthorized)
+                group.RequireAuthorization();
+        });
+        Assert.Equal(isAuthorized, node.Lifecycle.Users.Demand is null);
+        if (!isAuthorized)
+            Assert.Contains("MapLutra", (await Assert.ThrowsAsync<LutraException>(() => node.Stopped)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_condition_that_a_route_cannot_honor_is_refused()
+    {
+        await using var node = await LutraNode.StartInMemoryAsync();
+        await using var application = await StartAsync(app => app.MapLutra(node).AllowAnonymous());
+        using var http = Client(application);
+        http.DefaultRequestHeaders.Add("If-Match", "\"99\"");
+        using var body = new StringContent("""{"ttl":60}""", new System.Net.Http.Headers.MediaTypeHeaderValue("application/json"));
+        foreach (var path in (string[])["/txn", "/leases"])
+            Assert.Contains("entity tag", await (await http.PostAsync(path, body)).Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     private static async Task<string?> RoundTripAsync(HttpClient http, string path)

@@ -60,7 +60,7 @@ public sealed class StartingNodeTests : IDisposable
             arrived.TrySetResult();
             return handling;
         });
-        server.MapLutra(node);
+        server.MapLutra(node).AllowAnonymous();
         await server.StartAsync();
         http.BaseAddress = new Uri(server.Urls.First());
         return server;

@@ -88,6 +88,7 @@ internal sealed class CertificateFolder(string folder, Issuer issuer)
     private void WriteNode(CertifiedNode node)
     {
         issuer.IssueNode(node.Id, node.Hosts, In(node.Id), In(node.Id + PeerSuffix));
+        issuer.CheckKept(In($"{node.Id}.crt"), node.Hosts);
         Report(In($"{node.Id}.crt"));
         Report(In($"{node.Id}{PeerSuffix}.crt"));
         var settings = In($"{node.Id}.conf");

@@ -33,6 +33,22 @@ internal sealed class Issuer(Authorities authorities, DateTimeOffset now, TimeSp
         Write(peerPath, id, peerCa, validity, days => peerCa.Issue(id, covered, isServer: true, isClient: true, now, days));
     }
 
+    /// <summary>Refuses a server's certificate that was kept, if ordinary clients would refuse it.</summary>
+    /// <param name="hosts">It must cover one of them. The clients of a node behind a proxy do not use the name of its machine.</param>
+    public void CheckKept(string file, string[] hosts)
+    {
+        if (!Kept.Contains(file) || CertificateFile.Leaf(file) is not { } kept)
+            return;
+        var sent = CertificateFile.All(file);
+        var chain = authorities.HasCompanyCa ? CertificateFile.All(authorities.TrustedByClients) : sent;
+        var faults = Array.ConvertAll(hosts, host => OrdinaryClient.FaultOf(kept, sent, chain, host));
+        if (!faults.Contains(null))
+        {
+            throw new IOException($"Clients refuse {file}: {faults[0]}. Replace it with a valid certificate that is followed by its "
+                + $"intermediates, or delete it to have Lutra issue one. See {Manual.CompanyCa}");
+        }
+    }
+
     public void IssueClient(string name, string path)
     {
         using var ca = authorities.Open(Authorities.ClientCa);
@@ -84,19 +100,22 @@ internal sealed class Issuer(Authorities authorities, DateTimeOffset now, TimeSp
         OutputFile.WriteText($"{path}.crt", certificate, isSecret: false);
     }
 
-    /// <summary>A company's CA may be limited to some names, and clients refuse a certificate that has any other.</summary>
+    /// <summary>A company's CA may be unusable, or limited to some names, and clients refuse a certificate that has any other.</summary>
     private (string Certificate, string Key) IssueServer(CertificateAuthority ca, string id, string[] hosts, TimeSpan validity)
     {
         var file = authorities.CertificateOf(authorities.ForServers);
         var chain = CertificateFile.All(file);
-        if (authorities.ForServers != Authorities.ServerCa || chain.All(each => each.Extensions[NameConstraints] is null))
+        if (authorities.ForServers != Authorities.ServerCa)
             return ca.Issue(id, hosts, isServer: true, isClient: false, now, validity);
-
-        string[] named = [.. hosts.Except(HostNames.Loopback)];
+        string[] named = chain.All(each => each.Extensions[NameConstraints] is null) ? hosts : [.. hosts.Except(HostNames.Loopback)];
+        if (chain[0].NotBefore > now)
+            throw new IOException($"{file} is not valid yet, so clients would refuse its certificates. Use a CA that is valid now.");
         var issued = ca.Issue(id, named, isServer: true, isClient: false, now, validity);
-        using var certificate = X509Certificate2.CreateFromPem(issued.CertificatePem);
-        return CertificateTrust.FaultOfServer(certificate, chain, [chain[^1]]) is { } fault
-            ? throw new IOException($"{file} cannot issue a certificate for {string.Join(", ", named)}: {fault}")
+        X509Certificate2Collection sent = [];
+        sent.ImportFromPem(issued.CertificatePem);
+        return OrdinaryClient.FaultOf(sent[0], sent, chain, host: null) is { } fault
+            ? throw new IOException($"{file} cannot issue a certificate for {string.Join(", ", named)} that clients accept: {fault}. "
+                + $"It needs a CA for servers, followed by its valid issuers up to the root. See {Manual.CompanyCa}")
             : issued;
     }
 

@@ -19,6 +19,8 @@ internal sealed class ClusterFolder(string folder, Issuer issuer)
 {
     public const string Password = "root-password";
 
+    private const UnixFileMode OpenDirectory = (UnixFileMode)0b_111_101_101;
+
     /// <summary>All machines, in the order of their ids. Existing ones have the settings with which they were read.</summary>
     public List<Machine> Machines { get; } = ReadMachines(folder);
 
@@ -94,6 +96,10 @@ internal sealed class ClusterFolder(string folder, Issuer issuer)
     {
         foreach (var name in (string[])[$"{Authorities.ClientCa}.crt", $"{Authorities.PeerCa}.crt", Password])
             OutputFile.WriteText(CredentialOf(machine, name), File.ReadAllText(In(name)), isSecret: name == Password);
+
+        // scp gives a directory the mode of its source, and the node's user must be able to enter it. The keys have their own modes.
+        if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode(In(machine.Host, MachineSettings.Credentials), OpenDirectory);
     }
 
     public void GeneratePassword() => OutputFile.WriteText(In(Password), PeerSecrets.Generate() + "\n", isSecret: true);
@@ -161,6 +167,8 @@ internal sealed class ClusterFolder(string folder, Issuer issuer)
         // The settings may name a company's certificate in another file.
         if (HasCompanyCertificate(machine) && ServerCertificateOf(machine) is { } used && used != CredentialOf(machine, "server.crt"))
             issuer.Kept.Add(used);
+        if (ServerCertificateOf(machine) is { } served)
+            issuer.CheckKept(served, [HostAndPort.Parse(machine.Address).Host, .. hosts.Except(HostNames.Loopback)]);
     }
 
     private void CopyFromOthers(Machine machine, string path)

@@ -74,8 +74,9 @@ internal sealed class InitCommand : IssuingCommand
             throw new UsageException($"The first round issues no certificates. Give {Days.Name} to '{rotate.Name} switch'.");
 
         var cluster = new ClusterFolder(directory, issuer);
-        new Rotation(cluster).Run(round);
-        return RotationSteps.After(round, cluster);
+        var rotation = new Rotation(cluster);
+        rotation.Run(round);
+        return RotationSteps.After(round, cluster, setsPassword: round == RotationRound.Begin || rotation.HasNewPassword);
     }
 
     private static string[] NamesOf(string text) => HostNames.TryParse(text.ToLowerInvariant()) is { } names && IsMachine(names[0])

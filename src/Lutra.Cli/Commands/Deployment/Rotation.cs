@@ -7,13 +7,13 @@ namespace Lutra.Cli.Commands.Deployment;
 /// <summary>The rounds of a <see cref="Rotation"/>. The operator copies the credentials to the machines after each.</summary>
 internal enum RotationRound
 {
-    /// <summary>New CAs exist, and are trusted beside the old ones.</summary>
+    /// <summary>The password is new. New CAs exist, and are trusted beside the old ones.</summary>
     Begin,
 
     /// <summary>The nodes' certificates are from the new CAs.</summary>
     Switch,
 
-    /// <summary>Only the new CAs are trusted, and the password is new.</summary>
+    /// <summary>Only the new CAs are trusted.</summary>
     Finish,
 }
 
@@ -32,6 +32,9 @@ internal sealed class Rotation(ClusterFolder cluster)
 
     private readonly Authorities authorities = cluster.Issuer.Authorities;
     private readonly string record = cluster.In("rotation");
+
+    /// <summary>Whether this run has generated the password.</summary>
+    public bool HasNewPassword { get; private set; }
 
     /// <summary>Null if no rotation is under way.</summary>
     private RotationRound? Last => !File.Exists(record) ? null
@@ -86,6 +89,7 @@ internal sealed class Rotation(ClusterFolder cluster)
         var copies = cluster.Machines.Select(machine => cluster.CredentialOf(machine, ClusterFolder.Password));
         if (!File.Exists(cluster.In(ClusterFolder.Password)))
             CopyPassword(copies.Last(), ClusterFolder.Password);
+        ReplacePassword();
         cluster.Machines.ForEach(cluster.Share);
         cluster.WriteScript();
     }
@@ -100,13 +104,23 @@ internal sealed class Rotation(ClusterFolder cluster)
     {
         foreach (var name in Authorities.Own)
             authorities.Trust(name, others: []);
-        if (!File.Exists(cluster.In(OldPassword)))
-            CopyPassword(cluster.In(ClusterFolder.Password), OldPassword);
-        cluster.GeneratePassword();
+
+        // Lutra 0.10.0 has left this to the last round.
+        ReplacePassword();
 
         // Also for a machine whose files were added after the second round.
         Renew();
         File.Delete(record);
+    }
+
+    /// <summary>Once in a rotation, so that a repeated round keeps a password that root may already have.</summary>
+    private void ReplacePassword()
+    {
+        if (!File.Exists(cluster.In(OldPassword)))
+            CopyPassword(cluster.In(ClusterFolder.Password), OldPassword);
+        HasNewPassword = File.ReadAllText(cluster.In(OldPassword)) == File.ReadAllText(cluster.In(ClusterFolder.Password));
+        if (HasNewPassword)
+            cluster.GeneratePassword();
     }
 
     private void Renew() => cluster.Write([], new Dictionary<OptionInfo, string>(), backup: null);

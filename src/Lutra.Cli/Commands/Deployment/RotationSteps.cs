@@ -7,13 +7,21 @@ namespace Lutra.Cli.Commands.Deployment;
 /// <summary>The output of <c>lutra init --rotate</c>: what the operator does before the next round.</summary>
 internal static class RotationSteps
 {
-    public static IEnumerable<string> After(RotationRound round, ClusterFolder cluster)
+    public static IEnumerable<string> After(RotationRound round, ClusterFolder cluster, bool setsPassword)
     {
         var peers = cluster.Machines.SelectMany(machine => machine.Settings[OptionTable.Peers]?.Split(',') ?? []).Distinct();
         foreach (var peer in peers.Where(peer => round == RotationRound.Begin && !cluster.Machines.Exists(each => Lists(peer, each))))
             yield return $"The peer {peer} has no files here. If it is still a member, add them and repeat this round, or it is cut off.";
         foreach (var note in cluster.Issuer.Notes())
             yield return note;
+        if (setsPassword)
+        {
+            yield return "First give root its new password, unless you have done so:";
+            yield return $"  . {Quoted("env")}";
+            yield return $"  LUTRA_USER=\"root:$(cat {Quoted(Rotation.OldPassword)})\" lutra user passwd root "
+                + $"< {Quoted(ClusterFolder.Password)}";
+        }
+
         yield return $"Round {(int)round + 1} of 3. Copy the credentials to every machine. The nodes load them without a restart:";
         foreach (var machine in cluster.Machines)
             yield return $"  {NextSteps.CopyOf(cluster, machine, MachineSettings.Credentials)}";
@@ -32,13 +40,11 @@ internal static class RotationSteps
                 yield return $"  lutra init {Rotation.Flag} finish --dir {folder}";
                 break;
             default:
-                yield return "Then give root its new password, and check the cluster:";
+                yield return "Then check the cluster:";
                 yield return $"  . {Quoted("env")}";
-                yield return $"  LUTRA_USER=\"root:$(cat {Quoted(Rotation.OldPassword)})\" lutra user passwd root "
-                    + $"< {Quoted(ClusterFolder.Password)}";
                 yield return "  lutra doctor";
                 yield return $"Give {trusted} to every client again, so that none trusts the old CA.";
-                yield return $"If the old password is refused, and for what remains to be done after a leak, see {Manual.ReplacingAll}";
+                yield return $"For what remains to be done after a leak, see {Manual.ReplacingAll}";
                 break;
         }
 

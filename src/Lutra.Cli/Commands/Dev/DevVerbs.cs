@@ -37,6 +37,7 @@ internal sealed class DevVerbs(DevCluster cluster)
         })
         {
             Details = "Chooses its number and ports automatically. With an id and an address it adds\na member whose node you start yourself.\n"
+                + "If users are enabled, root must also run 'member add' for the node.\n"
                 + "A watch that is already running does not use the new node.\n  add\n  add far far-away:2380",
         },
         new(["remove"], "remove <n>", "removes a node from the cluster permanently", (shell, words, stop) => OnNode(shell, words, (asked, node) => RemoveAsync(asked, node, stop))) { Details = "Its process ends. Its number is not reused.\n  remove 4" },

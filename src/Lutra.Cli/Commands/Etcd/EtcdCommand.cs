@@ -56,11 +56,13 @@ internal static class EtcdCommand
         settings.Set(OptionTable.Cluster, "etcd-cluster");
         settings.Set(OptionTable.LogFormat, "json");
         settings.Set(OptionTable.Interactive, false);
-        foreach (var (flag, value) in EtcdArguments.Read(arguments, environment, settings.Notes, errors))
+        var flags = EtcdArguments.Read(arguments, environment, settings.Notes, errors);
+        foreach (var (flag, value) in flags)
             Take(EtcdFlags.Find(flag)!, settings, value);
         TakeOwnVariables(environment, settings);
         new EtcdBounds(settings).Apply();
         settings.ParseTexts();
+        SecretSetting.RefuseEmpty(settings.Node.Values, EmptyOriginOf, errors);
 
         var name = settings.Node.Label;
         if (!settings.Has(OptionTable.Dir))
@@ -73,12 +75,18 @@ internal static class EtcdCommand
         var addresses = new EtcdAddresses(settings, name, isMember: stored is { HasCluster: true });
         var tls = new EtcdTls(settings, addresses, environment);
         var options = addresses.Complete(tls.Complete(ServeOptions.From(settings.Node, errors)));
-        return options with
+        options = options with
         {
             Notes = settings.Notes,
-            Warnings = [.. settings.Warnings, .. IgnoredVariables.Of(options.Node, environment.GetValueOrDefault)],
+            Warnings = settings.Warnings,
             Api = options.Api with { Etcd = options.Api.Etcd with { LearnersMax = settings.LearnersMax } },
         };
+        return IgnoredVariables.Apply(options, environment.GetValueOrDefault);
+
+        string? EmptyOriginOf(OptionInfo option) => !option.ExtendsEtcd ? null
+            : flags.GetValueOrDefault(option.Etcd) is { Text: "" } flag ? flag.Origin
+            : SettingSource.EnvironmentName(option.Key) is var variable && environment.GetValueOrDefault(variable) is "" ? variable
+            : null;
     }
 
     /// <summary>What the variables, or the file that they name, say about the node.</summary>
@@ -108,7 +116,8 @@ internal static class EtcdCommand
         {
             if (DataFolder.FindMistake(folder, settings.Node.OriginOf(OptionTable.Dir), label, cluster) is { } mistake)
                 settings.Refuse(mistake);
-            settings.Warnings.AddRange(DataFolder.WarnOfEtcdData(folder, label));
+            else if ((DataFolder.FindStoppedStore(settings.Node) ?? DataFolder.FindEtcdData(settings.Node)) is { } beside)
+                settings.Refuse(beside);
             return null;
         }
 

@@ -2,7 +2,9 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Output;
+using Lutra.Hosting;
 using Lutra.Node.Backup.Restore;
+using Lutra.Node.Model.Options;
 
 namespace Lutra.Cli.Commands.Recover;
 
@@ -23,7 +25,13 @@ internal static class SalvageReport
                 + "that they had before."
             : "Later writes, if there were any, are not in this directory.");
         if (state.HasLostUsers)
-            output.WriteLine("USERS AND ROLES ARE LEFT OUT, if there were any. Authentication is disabled in the new cluster.");
+            output.WriteLine("USERS AND ROLES ARE LEFT OUT, if there were any.");
+        if (state.IsLocked)
+        {
+            output.WriteLine("Authentication is enabled, and root has no password. To set one, create the file "
+                + $"{PasswordReset.FileName} in the new --dir, and start the node with {OptionTable.InitialRootPasswordFile.Flag}.");
+        }
+
         if (state.RenumberedKeys is { } renumbered)
         {
             output.WriteLine("Writes to unreadable keys were replayed. That changed the version and create revision of "

@@ -83,24 +83,41 @@ internal static class DataFolder
             : null;
     }
 
-    /// <summary>
-    /// Warnings for a new node about data that may be etcd's: an unreadable <c>member</c>, and the volume of Bitnami's image, mounted
-    /// at the data directory, the working directory or its usual path. Neither proves a mistake, so the node starts.
-    /// </summary>
-    public static IEnumerable<string> WarnOfEtcdData(string directory, string label)
+    /// <summary>Why a node would create a cluster of one beside a stopped one, as with a mistyped id; or null.</summary>
+    public static string? FindStoppedStore(LutraNodeOptions node)
     {
-        if (StoredNodes.LabelsIn(directory).Contains(label))
-            return [];
-        string[] bitnami = [Path.Combine(directory, "data"), "data", "/bitnami/etcd/data"];
-        var own = Path.Combine(directory, "member");
+        if (node.Peers.Count > 0 || !MayCreate(node))
+            return null;
+        var names = node.Names;
+        return StoredNodes.LabelsIn(node.Directory).FirstOrDefault(other => FolderTools.IsStoppedStore(Path.Combine(node.Directory, other)))
+            is { } stopped
+            ? $"Node {node.Label} would start empty, although {node.Directory} has the data of node {stopped}. To use that data, "
+                + $"start with {names[OptionTable.Id]} {stopped}. To start empty, add {names[OptionTable.CreateCluster]} once."
+            : null;
+    }
+
+    /// <summary>
+    /// Why a node would start empty beside data that may be etcd's; or null. That is an unreadable <c>member</c>, or the volume of
+    /// Bitnami's image, mounted at the data directory, the working directory or its usual path.
+    /// </summary>
+    public static string? FindEtcdData(LutraNodeOptions node)
+    {
+        if (node.Values.Has(OptionTable.Follow) || !MayCreate(node))
+            return null;
+        string[] bitnami = [Path.Combine(node.Directory, "data"), "data", "/bitnami/etcd/data"];
+        var own = Path.Combine(node.Directory, "member");
         var members = bitnami.Where(Directory.Exists).Select(data => Path.Combine(data, "member"));
-        return
-            from member in (Directory.Exists(own) ? members.Prepend(own) : members).Select(path => Path.GetFullPath(path)).Distinct()
+        var mistakes =
+            from member in (Directory.Exists(own) ? members.Prepend(own) : members).Select(path => Path.GetFullPath(path))
             let fact = IsForbidden(Path.Combine(member, "snap")) ? "cannot be read and may contain" : IsEtcd(member) ? "contains" : null
             where fact is not null
-            select $"This node starts empty, although {member} {fact} etcd's data. To bring that along, stop the node, delete "
-                + $"{Path.GetFullPath(Path.Combine(directory, label))}, and restore a snapshot of etcd: docs/etcd/containers.md";
+            select $"This node would start empty, although {member} {fact} etcd's data. To bring that along, restore a snapshot of etcd: "
+                + $"docs/etcd/containers.md. To start empty, add {node.Names[OptionTable.CreateCluster]} once.";
+        return mistakes.FirstOrDefault();
     }
+
+    private static bool MayCreate(LutraNodeOptions node) =>
+        node is { Join: false, CreateCluster: false } && !StoredNodes.LabelsIn(node.Directory).Contains(node.Label);
 
     private static bool IsForbidden(string directory)
     {

@@ -1,39 +1,33 @@
+using Lutra.Node.Api.Host;
 using Lutra.Node.Model.Options;
 
 namespace Lutra.Cli.Commands.Serve;
 
-/// <summary>Warns of variables that a node ignores, although whoever set them relies on their effect.</summary>
+/// <summary>The variables that a node does not read, although whoever set them relies on their effect.</summary>
 internal static class IgnoredVariables
 {
-    private const string InitialPassword = "LUTRA_INITIAL_ROOT_PASSWORD";
-
     // The prefix alone says nothing: Kubernetes sets ETCD_PORT in every pod beside a service of that name.
     private static readonly string[] ClientUrls = ["ETCD_LISTEN_CLIENT_URLS", "ETCD_ADVERTISE_CLIENT_URLS"];
 
-    // Only the start script of Bitnami's image reads these.
+    // Only the start script of Bitnami's image reads these. To obey them would lock out the clients of a store that has been open.
     private static readonly string[] Passwords = ["ETCD_ROOT_PASSWORD", "ETCD_ROOT_PASSWORD_FILE"];
 
-    public static IReadOnlyList<string> Of(LutraNodeOptions node, Func<string, string?> environment)
+    /// <summary>Adds a warning for etcd's addresses, and a demand for users if there is a password.</summary>
+    public static ServeOptions Apply(ServeOptions options, Func<string, string?> environment)
     {
-        List<string> warnings = [];
-        if (node.Mode == NodeMode.Serve && Array.Find(ClientUrls, IsSet) is { } urls)
+        if (options.Node.Mode == NodeMode.Serve && Array.Find(ClientUrls, name => environment(name) is [_, ..]) is { } urls)
         {
-            warnings.Add($"{urls} is ignored, because 'lutra serve' does not read etcd's variables. "
-                + "To use them, run 'lutra etcd'; in a container, set the command to 'etcd'.");
+            var warning = $"{urls} is ignored, because 'lutra serve' does not read etcd's variables. "
+                + "To use them, run 'lutra etcd'; in a container, set the command to 'etcd'.";
+            options = options with { Warnings = [.. options.Warnings, warning] };
         }
 
-        if (node.Get(OptionTable.InitialRootPassword) is null)
-        {
-            warnings.AddRange(Passwords.Where(IsSet).Select(name => $"{name} is ignored and does not enable authentication. "
-                + $"To enable it before any client is served, set {name.Replace("ETCD_", "LUTRA_INITIAL_", StringComparison.Ordinal)}."));
-
-            // Compose passes an empty value for ${PASSWORD} if that is not set.
-            if (environment(InitialPassword) is "")
-                warnings.Add($"{InitialPassword} is empty, so it does not enable authentication.");
-        }
-
-        return warnings;
-
-        bool IsSet(string name) => !string.IsNullOrEmpty(environment(name));
+        // Bitnami's image accepts an empty password only with this variable.
+        var mayBeEmpty = environment("ALLOW_NONE_AUTHENTICATION")?.ToLowerInvariant() is "yes" or "true" or "1";
+        if (Array.Find(Passwords, name => environment(name) is { } value && !(value is "" && mayBeEmpty)) is not { } password)
+            return options;
+        var own = password.Replace("ETCD_", "LUTRA_INITIAL_", StringComparison.Ordinal);
+        var demand = new UsersDemand($"{password} is set, whose name in Lutra is {own}", $"remove {password}");
+        return options with { Api = options.Api with { Auth = options.Api.Auth with { Demand = demand } } };
     }
 }

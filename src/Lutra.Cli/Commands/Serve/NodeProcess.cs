@@ -74,7 +74,7 @@ internal static class NodeProcess
         using var ended = new CancellationTokenSource();
 
         // Also without systemd: once the node has caught up, it serves local reads without a majority.
-        var ready = node.WaitUntilReadyAsync(ended.Token);
+        var ready = node.Lifecycle.Users.WaitUntilReadyAsync(ended.Token);
         var announcing = SystemdNotifier.RunAsync(
             ready, Environment.GetEnvironmentVariable(SystemdNotifier.SocketVariable), SystemdNotifier.Interval, log.Said, ended.Token);
         host.Started = () => log.Said(Banner(options, $"{host.Address}"));

@@ -34,9 +34,7 @@ internal static class ServeCommand
             var serve = Resolve(given, file, errors);
             if (errors.Count == 0)
             {
-                var warnings = IgnoredVariables.Of(serve.Node, Environment.GetEnvironmentVariable)
-                    .Concat(DataFolder.WarnOfEtcdData(serve.Node.Directory, serve.Node.Label));
-                serve = serve with { Commands = commands, Warnings = [.. warnings] };
+                serve = IgnoredVariables.Apply(serve, Environment.GetEnvironmentVariable) with { Commands = commands };
                 return NodeProcess.RunAsync(serve, parsed.GetValue(untilInputEnds), cancellationToken);
             }
 
@@ -72,6 +70,8 @@ internal static class ServeCommand
             errors.Add(mistake);
         if (DataFolder.FindIgnoredRestore(node) is { } ignored)
             errors.Add(ignored);
+        if (errors.Count == 0 && (DataFolder.FindStoppedStore(node) ?? DataFolder.FindEtcdData(node)) is { } beside)
+            errors.Add(beside);
         return DataFolder.ExplainEmptyStart(node.Directory, node.Label, node.LabelGiven) is { } note
             ? options with { Notes = [note] }
             : options;

@@ -13,8 +13,10 @@ internal static class ServeHistory
     public static LutraNodeOptions WithRetention(LutraNodeOptions node, List<string> errors)
     {
         var option = OptionTable.AutoCompactionRetention;
-        if (node.Get(option) is not ({ } text and not "0"))
+        if (node.Get(option) is not { } text)
             return node;
+        if (text == "0")
+            return node with { HistoryRetention = TimeSpan.Zero };
         var isByRevision = node.Get(OptionTable.AutoCompactionMode) == "revision";
         var isNumber = SettingNumber.TryParse(text, out var number) && number > 0;
         if (isNumber && isByRevision)

@@ -4,7 +4,6 @@ using Lutra.Cli.Settings;
 using Lutra.Hosting;
 using Lutra.Node.Model.Options;
 using Lutra.Server;
-using Lutra.Server.Port;
 
 namespace Lutra.Cli.Commands.Serve;
 
@@ -29,8 +28,12 @@ internal sealed record ServeOptions(LutraNodeOptions Node, LutraServerOptions Ap
         .SelectMany(option => option.Aliases.Prepend(option.Key).Select(name => (Name: name.TrimStart('-'), option.Key)))
         .DistinctBy(each => each.Name).ToDictionary(each => each.Name, each => each.Key, StringComparer.Ordinal);
 
-    public static ServeOptions From(SettingSource source, List<string> errors) =>
-        From(new LutraNodeOptions { Mode = NodeMode.Serve, Values = source.Read(OptionTable.All) }, errors);
+    public static ServeOptions From(SettingSource source, List<string> errors)
+    {
+        var values = source.Read(OptionTable.All);
+        SecretSetting.RefuseEmpty(values, source.FindEmpty, errors);
+        return From(new LutraNodeOptions { Mode = NodeMode.Serve, Values = values }, errors);
+    }
 
     /// <param name="given">The options as they were set.</param>
     public static ServeOptions From(LutraNodeOptions given, List<string> errors)
@@ -75,17 +78,7 @@ internal sealed record ServeOptions(LutraNodeOptions Node, LutraServerOptions Ap
                 $"{origin} needs --peer-addr, because peers use the client address otherwise. To change where that listens, use --listen.");
         }
 
-        if (errors.Count > 0)
-            return;
-        if (HostRules.FaultOfListening(address) is { } fault)
-        {
+        if (errors.Count == 0 && HostRules.FaultOfListening(address) is { } fault)
             errors.Add($"{origin}: {fault}");
-        }
-        else if (node is { PeerTls: null, PeerSecret: null, InsecurePeers: false } && !ListenAddress.Parse(address).IsLoopback)
-        {
-            errors.Add(
-                $"{origin}: {address} is reachable from other machines without TLS, so anyone who can connect could join the cluster. "
-                + "Add --peer-secret or --peer-cert-file, or --insecure-listen (LUTRA_INSECURE_LISTEN=true) if the network is trusted.");
-        }
     }
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Client;
+using Lutra.Cli.Commands.Certificates;
 using Lutra.Cli.Output;
 using Lutra.Client;
 using Lutra.Protocol.Operators;
@@ -26,12 +27,13 @@ internal sealed class DoctorCommand : ClientCommand
         var (_, reply, json) = await reports.FindingsAsync(
             endpoints, endpoints.Count > 1 ? failure => ErrorOutput.Hint(failure.Message) : null, cancellationToken);
         var clusters = endpoints.Count > 1 ? await Task.WhenAll(endpoints.Select(each => AskAsync(reports, each, cancellationToken))) : [];
-        Finding[] separate = [.. SeparateClusters.Among(clusters)];
-        Finding[] findings = [.. separate, .. reply.Findings];
+        var refused = await ServedCertificates.CheckAsync(endpoints, TlsOf(parsed), Patience, cancellationToken);
+        Finding[] own = [.. SeparateClusters.Among(clusters), .. refused];
+        Finding[] findings = [.. own, .. reply.Findings];
         if (writer.IsJson)
         {
             var report = JsonObject.Create(json)!;
-            foreach (var finding in Enumerable.Reverse(separate))
+            foreach (var finding in Enumerable.Reverse(own))
                 report["findings"]!.AsArray().Insert(0, JsonSerializer.SerializeToNode(finding, OperatorJson.Default.Finding));
             ResultWriter.Json(report);
         }

@@ -12,7 +12,9 @@ internal sealed class CallerUsers(RequestPath path) : ILutraUsers
     // Access is checked before the password is hashed, which is expensive, and again when the change is applied.
     public ValueTask<AuthChangeResult> ChangeAsync(AuthChange change, CancellationToken cancellationToken = default) => path.RunAsync(
         RequestKind.Replicated(Access.Root),
-        (host, caller) => path.AuditAsync([AuditText.Of(change)], host.Users.ChangeAsync(change, caller, path.Client, cancellationToken)),
+        (host, caller) => change is DisableAuth && host.Users.State.IsEnabled && path.Node.Users.Demand is { } demand
+            ? throw new LutraException(LutraError.InvalidArgument, demand.RefusalOfDisabling)
+            : path.AuditAsync([AuditText.Of(change)], host.Users.ChangeAsync(change, caller, path.Client, cancellationToken)),
         cancellationToken);
 
     /// <param name="changes">Describes the command for the audit log.</param>

@@ -4,6 +4,7 @@ using Lutra.Node.Backup.Format;
 using Lutra.Node.Backup.Reading;
 using Lutra.Node.Backup.Tools;
 using Lutra.Node.Backup.Writing;
+using Lutra.Node.Formation;
 using Lutra.Node.Model;
 using Lutra.Node.Model.Reports;
 using Lutra.Node.Platform;
@@ -17,6 +18,8 @@ namespace Lutra.Node.Api.Host;
 /// </summary>
 internal sealed class BackupHost : IDisposable
 {
+    private const int PollsPerCheck = 40;
+
     private static readonly TimeSpan StopTimeout = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ReplicaPollInterval = TimeSpan.FromMilliseconds(50);
 
@@ -28,14 +31,15 @@ internal sealed class BackupHost : IDisposable
     private readonly NodeLoop loop;
     private readonly NodeClock clock;
     private readonly BackupKey? key;
+    private readonly EmptyStartGuard emptyStart;
     private readonly Action<NodeEvent> log;
     private readonly Thread logThread;
     private volatile Thread? baseThread;
     private volatile ContinuousBackup? backup;
 
-    public BackupHost(NodeHost host, NodeLoop loop, NodeClock clock, BackupKey? key, Action<NodeEvent> log)
+    public BackupHost(NodeHost host, NodeLoop loop, NodeClock clock, BackupKey? key, EmptyStartGuard emptyStart, Action<NodeEvent> log)
     {
-        (this.host, this.loop, this.clock, this.key, this.log) = (host, loop, clock, key, log);
+        (this.host, this.loop, this.clock, this.key, this.emptyStart, this.log) = (host, loop, clock, key, emptyStart, log);
         logThread = loop.Boundary.StartThread("lutra backup log", ShipLog);
     }
 
@@ -72,14 +76,16 @@ internal sealed class BackupHost : IDisposable
     {
         try
         {
-            while (loop.Replica is null)
+            for (var polls = 0L; loop.Replica is null; polls++)
             {
+                if (polls % PollsPerCheck == 0 && host.Identity is { Formation: not Begun } identity && identity.BaseState == 0)
+                    emptyStart.Check(OpenArchive());
                 if (finishing.Token.WaitHandle.WaitOne(ReplicaPollInterval))
                     return;
             }
 
             var context = new BackupContext(loop.Replica, host.Options, clock, CatchUp, log, stopping.Token);
-            var running = backup = new ContinuousBackup(context, () => new Archive(Destination, key, new SystemRandom(), stopping.Token), Verify);
+            var running = backup = new ContinuousBackup(context, OpenArchive, Verify);
             baseThread = loop.Boundary.StartThread("lutra backup base", () => Maintain(running));
             Repeat(running.ShipLog);
             stopping.Token.ThrowIfCancellationRequested();
@@ -120,6 +126,8 @@ internal sealed class BackupHost : IDisposable
             pause = TimeSpan.FromTicks(Math.Max(0, (ContinuousBackup.RoundInterval - Stopwatch.GetElapsedTime(began)).Ticks));
         }
     }
+
+    private Archive OpenArchive() => new(Destination, key, new SystemRandom(), stopping.Token);
 
     private void CatchUp() => host.UpToDateAsync(stopping.Token).AsTask().GetAwaiter().GetResult();
 

@@ -49,12 +49,13 @@ internal sealed class MemberReporter(LutraNodeOptions options, ClientAccounts cl
         report.Throttled = loads.Sum(client => client.Load[LoadCount.Throttled]);
         report.Dropped = loads.Sum(client => client.Load[LoadCount.Dropped]);
         report.FailedLogins = host.Users.FailedLogins.Describe(clients.Time, isForRoot);
+        report.HistoryBytesMax = host.HistoryLimits.Bytes;
         report.Settings = new ReportedSettings
         {
             HeartbeatIntervalMillis = options.HeartbeatIntervalMillis,
             ElectionTimeoutMillis = options.ElectionTimeoutMillis,
             AutoMembership = options.AutoMembership,
-            HistoryRetention = options.HistoryRetention?.ToString()
+            HistoryRetention = host.HistoryLimits.Age?.ToString()
                 ?? (options.HistoryRetentionRevisions > 0 ? $"{options.HistoryRetentionRevisions} revisions" : "none"),
             HistoryRetentionBytes = options.HistoryRetentionBytes,
         };

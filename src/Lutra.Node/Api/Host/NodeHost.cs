@@ -4,6 +4,7 @@ using Lutra.Keyspace.Layout;
 using Lutra.Keyspace.Store;
 using Lutra.Keyspace.Views;
 using Lutra.Node.Api.Handlers;
+using Lutra.Node.Backup;
 using Lutra.Node.Backup.Format;
 using Lutra.Node.Formation.Identity;
 using Lutra.Node.Model;
@@ -33,6 +34,8 @@ internal sealed class NodeHost
     private readonly TaskCompletionSource stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ThreadScheduler scheduler;
     private readonly IPeerTls? tls;
+    private readonly Func<Credentials?> clientTls;
+    private readonly EmptyStartGuard emptyStart;
     private readonly SocketNetwork network;
     private readonly NodeClock clock;
     private readonly NodeLoop loop;
@@ -44,9 +47,12 @@ internal sealed class NodeHost
     private bool isMade;
     private int stopping;
 
-    private NodeHost(LutraNodeOptions options, Action<NodeEvent>? log, MemberReporter reporter, RepairException? repair)
+    private NodeHost(
+        LutraNodeOptions options, Action<NodeEvent>? log, MemberReporter reporter, Func<Credentials?> clientTls, RepairException? repair)
     {
         Options = options;
+        this.clientTls = clientTls;
+        emptyStart = new EmptyStartGuard(options);
         this.log = log ?? (_ => { });
         EncodedValue.LoadCodec();
         var backupKey = BackupKey.Load(options.Backup?.KeyFile);
@@ -55,8 +61,6 @@ internal sealed class NodeHost
         var origin = (ulong)random.NextInt64(long.MaxValue);
         boundary = new Boundary(Fail);
         tls = options.PeerTls is { } secured ? PeerTls.Open(secured, TimeProvider.System, Warn) : SecretTls.Of(options);
-        if (PeerSecurity.WarningOf(options) is { } warning)
-            Warn(warning);
         network = teardown.Own(new SocketNetwork(tls)
         {
             AllowsCleartext = address => loop!.Formation.Urls?.AllowsCleartext(address) == true,
@@ -87,7 +91,7 @@ internal sealed class NodeHost
             Reports = new ReportExchange(this, loop, clock, reporter, Warn);
             teardown.Own(new Ticker("lutra ticks", () => options.HeartbeatIntervalMillis, loop.Tick, boundary));
             teardown.Own(new Ticker("lutra pauses", loop.Pauses.Schedule, loop.Pauses.Fired, boundary));
-            Backup = options.Backup is null ? null : teardown.Own(new BackupHost(this, loop, clock, backupKey, this.log));
+            Backup = options.Backup is null ? null : teardown.Own(new BackupHost(this, loop, clock, backupKey, emptyStart, this.log));
         }
         catch
         {
@@ -142,10 +146,16 @@ internal sealed class NodeHost
             HistoryFile = new HistoryFile(files, boundary.Queue, Warn),
             ListenWarning = listenWarning,
             PeerTrust = tls is PeerTls certified ? certified.Trust : null,
+            VerifiesPeers = VerifiesPeers,
+            ObjectionToCreating = () => emptyStart.Objection,
+            LimitsNewClusters = HistoryLimits.MayHaveDefaults(Options),
             Backup = BackupSettings.Of(Options.Backup, backupKey?.Id),
             ReportReceived = (from, frame) => Reports.Receive(from, frame),
         };
     }
+
+    private bool VerifiesPeers() => PeerSecurity.VerifiesPeers(Options)
+        && !(tls is PeerTls certified && clientTls()?.Last.Trusted is { } clientCas && clientCas.Any(certified.AcceptsAllOf));
 
     public LutraNodeOptions Options { get; }
 
@@ -212,6 +222,12 @@ internal sealed class NodeHost
     /// <inheritdoc cref="HistorySize.ExcessRevision"/>
     public long ExcessRevision => loop.Replica?.Maintenance.HistorySize.ExcessRevision ?? 0;
 
+    /// <inheritdoc cref="HistorySize.RevisionForRoom"/>
+    public long RevisionForRoom => loop.Replica?.Maintenance.HistorySize.RevisionForRoom ?? 0;
+
+    /// <inheritdoc cref="HistoryAges.Limits"/>
+    public HistoryLimits HistoryLimits => loop.Replica?.Maintenance.History.Limits ?? HistoryLimits.Of(Options);
+
     /// <inheritdoc cref="HistoryAges.ExpiredRevision"/>
     public long ExpiredRevision => loop.Replica?.Maintenance.History.ExpiredRevision ?? 0;
 
@@ -220,8 +236,8 @@ internal sealed class NodeHost
 
     /// <param name="repair">Why the node that had this folder before stopped; null: nothing is to be repaired.</param>
     public static NodeHost Start(
-        LutraNodeOptions options, Action<NodeEvent>? log, MemberReporter reporter, RepairException? repair = null) =>
-        new(options, log, reporter, repair);
+        LutraNodeOptions options, Action<NodeEvent>? log, MemberReporter reporter, Func<Credentials?> clientTls,
+        RepairException? repair = null) => new(options, log, reporter, clientTls, repair);
 
     /// <exception cref="LutraException">The node has stopped, or does not belong to a cluster yet.</exception>
     public KeyspaceStore Keyspace => Volatile.Read(ref stopping) != 0
@@ -341,7 +357,7 @@ internal sealed class NodeHost
     }
 
     /// <summary>The node can no longer keep its promises: it stops at once and sends nothing more.</summary>
-    private void Fail(Exception reason)
+    public void Fail(Exception reason)
     {
         if (Interlocked.Exchange(ref stopping, 1) != 0)
             return;

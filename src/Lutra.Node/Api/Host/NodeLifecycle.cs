@@ -6,6 +6,7 @@ using Lutra.Node.Model.Reports;
 using Lutra.Node.Platform;
 using Lutra.Node.Replica.Context;
 using Lutra.Node.Replica.Loop;
+using Lutra.Tls;
 
 namespace Lutra.Node.Api.Host;
 
@@ -27,6 +28,7 @@ internal sealed class NodeLifecycle
         LogQueue.Warn = sink is null ? null : text => sink(new NodeEvent(NodeEventLevel.Warning, text));
         Audit = new AuditLog(options, sink is null ? null : Log);
         Startup = new StartupWait(this, options);
+        Users = new UsersGuard(this);
         Stopped = FollowAsync();
     }
 
@@ -39,6 +41,11 @@ internal sealed class NodeLifecycle
     public AuditLog Audit { get; }
 
     public StartupWait Startup { get; }
+
+    public UsersGuard Users { get; }
+
+    /// <summary>The certificates of the node's server, with the CAs of its clients; null without TLS.</summary>
+    public Credentials? ClientTls { get; set; }
 
     public Task StartedOrStopped => startedOrStopped.Task;
 
@@ -123,7 +130,7 @@ internal sealed class NodeLifecycle
             if (stopping)
                 throw new LutraException(LutraError.Stopped, "The node has stopped and cannot start again. Create another one.");
             Audit.Access?.Open();
-            running ??= NodeHost.Start(Options, Log, reporter);
+            running ??= NodeHost.Start(Options, Log, reporter, () => ClientTls);
             startedOrStopped.TrySetResult();
         }
     }
@@ -146,7 +153,7 @@ internal sealed class NodeLifecycle
                 {
                     if (stopping)
                         return;
-                    running = NodeHost.Start(Options, Log, reporter, reason as RepairException);
+                    running = NodeHost.Start(Options, Log, reporter, () => ClientTls, reason as RepairException);
                 }
             }
         }

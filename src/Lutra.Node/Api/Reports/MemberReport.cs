@@ -164,6 +164,15 @@ internal sealed record MemberReport
     /// <summary>How a peer can bypass authentication: "unverified" or "client_ca".</summary>
     public string? OpenPeers { get; set; }
 
+    /// <summary>The limit of the history in force, also if it is a default; 0: none. Since 0.11.0.</summary>
+    public long HistoryBytesMax { get; set; }
+
+    /// <summary>The number of client connections that were opened under a certificate of another CA. Since 0.11.0.</summary>
+    public int OldConnections { get; set; }
+
+    /// <summary>Some of their hosts. Only for root.</summary>
+    public string? OldConnectionHosts { get; set; }
+
     /// <summary>When the certificate for clients expires; null without TLS for clients.</summary>
     public DateTimeOffset? CertificateEnd { get; set; }
 
@@ -237,9 +246,6 @@ internal sealed record MemberReport
 
     /// <summary>Their names, separated by commas.</summary>
     public string? BackupOtherTimelines { get; set; }
-
-    /// <inheritdoc cref="BackupStatus.StartedEmptyOver"/>
-    public string? BackupStartedEmptyOver { get; set; }
 
     /// <summary>Null unless the cluster follows another store or has taken over from one.</summary>
     public FollowReport? Following { get; set; }

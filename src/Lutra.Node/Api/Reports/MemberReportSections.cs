@@ -113,7 +113,6 @@ internal static class MemberReportSections
         report.BackupWriter = backup.IsWriter;
         report.BackupSettingsDiffer = backup.SettingsDiffer;
         report.BackupOtherTimelines = backup.OtherTimelines.Count > 0 ? string.Join(", ", backup.OtherTimelines) : null;
-        report.BackupStartedEmptyOver = backup.StartedEmptyOver;
         report.AddNewGaps(backup);
         if (backup.Gaps is not [.., var gap])
             return;

@@ -12,6 +12,16 @@ internal static class RestorePlanner
     public static RestorePlan Plan(Archive archive, RestoreRequest request)
     {
         var (survey, plan, others) = Choose(archive, request);
+
+        // A drill that has written to the destination looks like a cluster that has taken the place of an idle one.
+        var name = survey.Timeline.Name;
+        if (request.Revision is null && others.Any(other => other.Timeline.Name.Cluster != name.Cluster
+            && (request.IsForNewest || other.Start?.TimeMillis <= survey.Start?.TimeMillis)))
+        {
+            throw new BackupException($"{archive.Location} has the data of several clusters, as after a restore or a drill. "
+                + $"Choose one with {archive.Names[OptionTable.Timeline]}:{Describe([.. others, survey])}");
+        }
+
         return plan ?? throw new BackupException(Refusal([survey], request).Message + Alternatives(others));
     }
 

@@ -1,4 +1,5 @@
 using Lutra.Keyspace.Snapshots;
+using Lutra.Node.Formation;
 using Lutra.Node.Formation.Identity;
 using Lutra.Node.Model.Options;
 using Lutra.Storage.Files;
@@ -62,6 +63,8 @@ internal static class NewFolder
     {
         if (files.Exists(IdentityFile.Path))
         {
+            if (HasOnlyWaited(files))
+                return;
             var advice = names is null
                 ? "Restore into another directory"
                 : $"Restore with a different {names[OptionTable.Dir]} or {names[OptionTable.Id]}";
@@ -85,6 +88,20 @@ internal static class NewFolder
 
     private static bool IsBookkeeping(string name) =>
         name is IdentityFile.LockPath or IdentityFile.UnfinishedRestorePath or OsFolders.GitIgnore;
+
+    /// <summary>The folder is that of a node which has never had a cluster or data, such as one that waited beside its backup.</summary>
+    private static bool HasOnlyWaited(IFiles files)
+    {
+        try
+        {
+            return IdentityFile.Read(files) is { Formation: Fresh } identity && identity.BaseState == 0
+                && Folders.All(folder => folder.Length == 0 || !files.List(folder).Any());
+        }
+        catch (Exception unreadable) when (unreadable is DiskException or LutraException)
+        {
+            return false;
+        }
+    }
 
     private static void MarkUnfinished(IFiles files)
     {

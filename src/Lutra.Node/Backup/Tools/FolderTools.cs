@@ -115,8 +115,7 @@ internal static class FolderTools
                 return null;
 
             // The current members are in the log, which a node that has always been alone should not have to read twice.
-            var knowsPeers = new EvidenceFile(files, identity.Node, new IdleScheduler(), warn: _ => { }).Load() is { Members.Count: > 0 };
-            if (!knowsPeers && addresses.Contains(begun.ClusterProposal.MemberOf(identity.Node)?.PeerAddress))
+            if (!KnowsPeers(files, identity) && addresses.Contains(begun.ClusterProposal.MemberOf(identity.Node)?.PeerAddress))
                 return null;
             using var node = Survivor.Open(files);
             return node.Configuration.MemberOf(identity.Node) is { } own && !addresses.Contains(own.PeerAddress)
@@ -128,6 +127,31 @@ internal static class FolderTools
             return null;
         }
     }
+
+    /// <summary>Whether the folder has a stopped cluster of one that was written to, and was not moved aside by renaming.</summary>
+    internal static bool IsStoppedStore(string folder)
+    {
+        try
+        {
+            var files = new OsFiles(folder);
+            var identity = IdentityFile.Read(files);
+
+            // To open the folder is to lock it, which would refuse a member of another cluster that is just starting.
+            if (identity.Label.Text != Path.GetFileName(folder)
+                || identity.Formation is not Begun { ClusterProposal.Configuration.Members.Length: 1 } || KnowsPeers(files, identity))
+                return false;
+            using var node = Survivor.Open(files);
+            return node is { Configuration.Members.Length: 1, Revision.Value: > 1 };
+        }
+        catch (Exception unreadable) when (unreadable is IOException or DiskException or LutraException)
+        {
+            // Such as that of a node which is running.
+            return false;
+        }
+    }
+
+    private static bool KnowsPeers(IFiles files, NodeIdentity identity) =>
+        new EvidenceFile(files, identity.Node, new IdleScheduler(), warn: _ => { }).Load() is { Members.Count: > 0 };
 
     internal static bool IsNodeFolder(string folder) => File.Exists(Path.Combine(folder, IdentityFile.Path));
 

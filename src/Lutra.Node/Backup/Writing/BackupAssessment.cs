@@ -8,13 +8,10 @@ namespace Lutra.Node.Backup.Writing;
 /// <param name="known">Null unless this node writes the backup.</param>
 /// <param name="verification">Null if there is none, or it is not this node's task.</param>
 /// <param name="otherBranches">The other histories of this cluster in the destination.</param>
-/// <param name="startedEmptyOver">See <see cref="EmptyStart.Find"/>.</param>
 internal sealed class BackupAssessment(
     BackupContext context, ShippedLog log, Surveyed? known, ScheduledVerification.Outcome? verification,
-    IReadOnlyList<TimelineName> otherBranches, string? startedEmptyOver)
+    IReadOnlyList<TimelineName> otherBranches)
 {
-    private const string StartedEmptyId = "started empty";
-
     private IReadOnlyList<RestorableInterval> Intervals => known?.Survey.Intervals ?? [];
 
     /// <summary>Whether this node writes the backup and knows that its newest point cannot be restored.</summary>
@@ -22,7 +19,6 @@ internal sealed class BackupAssessment(
 
     /// <summary>The ids of the damage that is not acknowledged. They are part of the format of <c>backup-state</c>.</summary>
     public IEnumerable<string> Damage => ClosedGaps().Select(IdOf).Concat(otherBranches.Select(IdOf))
-        .Concat(startedEmptyOver is null ? [] : [StartedEmptyId])
         .Concat(verification?.Problems.Select(problem => problem.Id) ?? []).Where(IsNew);
 
     private bool HasOpenGap => known is { Survey.IsEndRestorable: false } or { LacksLog: true }
@@ -59,7 +55,6 @@ internal sealed class BackupAssessment(
             Oldest = Intervals is [var oldest, ..] ? oldest.Start.Time : null,
             Gaps = gaps,
             OtherTimelines = [.. otherBranches.Where(other => IsNew(IdOf(other))).Select(other => other.ToString())],
-            StartedEmptyOver = IsNew(StartedEmptyId) ? startedEmptyOver : null,
             Verified = verification?.Verified,
             VerifyFailure = verification?.Problems.FirstOrDefault(problem => IsNew(problem.Id))?.Message,
             VerifyInterruption = verification?.Interruption,

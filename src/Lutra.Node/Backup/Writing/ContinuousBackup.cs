@@ -21,7 +21,6 @@ internal sealed class ContinuousBackup : IDisposable
     private readonly Attempts shipping;
     private readonly Attempts keeping;
     private volatile IReadOnlyList<TimelineName> otherBranches = [];
-    private volatile string? startedEmptyOver;
     private Surveyed? recorded;
     private Surveyed? compared;
 
@@ -96,8 +95,8 @@ internal sealed class ContinuousBackup : IDisposable
     public void Dispose() => keeper.Dispose();
 
     private BackupAssessment Assess() => context.WriterTerm is not null && keeper.Surveyed is { } known
-        ? new BackupAssessment(context, shipper.Shipped, known, verification?.Last, otherBranches, startedEmptyOver)
-        : new BackupAssessment(context, shipper.Shipped, known: null, verification: null, otherBranches: [], startedEmptyOver: null);
+        ? new BackupAssessment(context, shipper.Shipped, known, verification?.Last, otherBranches)
+        : new BackupAssessment(context, shipper.Shipped, known: null, verification: null, otherBranches: []);
 
     private void Announce()
     {
@@ -129,8 +128,6 @@ internal sealed class ContinuousBackup : IDisposable
         if (known.Survey.LogEnd?.Index > context.Applied().Index)
             shipper.RequestTakeover(known.Log.Takeovers);
         var (own, before) = (known.Survey.Timeline.Name, otherBranches);
-        if (compared?.Log.Takeovers != known.Log.Takeovers)
-            startedEmptyOver = EmptyStart.Find(baseArchive, own);
 
         // A new timeline gets the branch after the highest, so only that one needs watching.
         if (compared?.Log.Takeovers != known.Log.Takeovers || otherBranches.Count > 0

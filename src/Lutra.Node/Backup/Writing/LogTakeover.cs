@@ -75,33 +75,17 @@ internal sealed class LogTakeover(BackupContext context, Archive archive, Upload
     private void Begin(TimelineName timeline, BackupPoint applied)
     {
         var (state, own) = (context.Agreement.State, context.Agreement.Settings!.Target);
-        var withData = state is null && HasStartedEmpty(applied) ? OtherWithData(timeline) : null;
-
-        // Before the start marker, because no later writer comes here once that exists.
-        if (withData is not null)
-            EmptyStart.Record(archive, timeline, withData);
         var warning = archive[timeline].UnderOtherKeys().Any() && state?.Target != own
                 ? $"The backup key has changed; starting the timeline {timeline}. Keep the earlier key for one retention period."
             : state is not null && state.Target.Destination != own.Destination
                 ? $"The backup destination has changed; starting the timeline {timeline} in {archive.Location}. "
                     + "Keep the earlier destination for one retention period."
-            : withData is not null
-                ? $"This cluster has started empty, but {archive.Location} has a backup with data: the timeline {withData}. "
-                    + "If the data directories were lost, stop all nodes and restore that timeline."
             : applied.Revision > 1
                 ? $"{archive.Location} has no backup of this cluster; starting the timeline {timeline}. "
                     + "If there was one, check the destination, and that its volume is mounted."
             : null;
         Start(timeline, applied, after: -1, warning);
     }
-
-    // A standby gets its data from its source. A restored cluster has more revisions than its log can have made.
-    private bool HasStartedEmpty(BackupPoint applied) =>
-        context.Options.Follower is null && context.Agreement.Starting is not { Revision: > 1 } && applied.Revision <= applied.Index + 1;
-
-    private TimelineName? OtherWithData(TimelineName own) => archive.Timelines().Where(name => name.Cluster != own.Cluster)
-        .Select(name => (Name: name, archive[name].FindHead(near: archive[name].Bases().LastOrDefault().Point.Index)?.End))
-        .Where(other => other.End?.Revision > 1).OrderBy(other => other.End?.TimeMillis).LastOrDefault().Name;
 
     private void Branch(TimelineName timeline, BackupPoint applied, FoundLog found)
     {

@@ -8,7 +8,7 @@ public sealed record BackupOptions(IBackupDestination Destination)
 {
     internal static readonly TimeSpan RetentionDefault = OptionTable.BackupRetention.Default;
 
-    /// <summary>Backs up to a directory, which is created if it does not exist.</summary>
+    /// <summary>Backs up to a directory, which is created if only its parent exists.</summary>
     public BackupOptions(string directory)
         : this(new DirectoryDestination(directory))
     {

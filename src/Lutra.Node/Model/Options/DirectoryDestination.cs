@@ -3,8 +3,9 @@ using Lutra.Storage.Files;
 namespace Lutra;
 
 /// <summary>
-/// A backup in a directory, which all nodes should share. Its methods block, and return completed tasks. The directory is created at the
-/// first use only: if it disappears later, or is replaced by the mount point of its volume, that is a failure and not an empty backup.
+/// A backup in a directory, which all nodes should share. Its methods block, and return completed tasks. The directory is created with the
+/// first object, but its parent is not. If it disappears later, or is replaced by the mount point of its volume, that is a failure and not
+/// an empty backup.
 /// </summary>
 public sealed class DirectoryDestination : IBackupDestination
 {
@@ -39,6 +40,8 @@ public sealed class DirectoryDestination : IBackupDestination
 
     public Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken)
     {
+        if (IsUnused())
+            return Task.FromResult<byte[]?>(null);
         var files = Open();
         try
         {
@@ -53,6 +56,8 @@ public sealed class DirectoryDestination : IBackupDestination
     public async IAsyncEnumerable<BackupObject> ListAsync(
         string prefix, string after, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        if (IsUnused())
+            yield break;
         Open();
         foreach (var found in Walk(prefix[..(prefix.LastIndexOf('/') + 1)], prefix, after))
         {
@@ -63,6 +68,8 @@ public sealed class DirectoryDestination : IBackupDestination
 
     public Task DeleteAsync(string name, CancellationToken cancellationToken)
     {
+        if (IsUnused())
+            return Task.CompletedTask;
         var files = Open();
         if (files.Exists(name))
             files.Delete(name);
@@ -87,9 +94,12 @@ public sealed class DirectoryDestination : IBackupDestination
             throw new IOException($"The disk of {location} is nearly full: {room.FreeBytes >> 20} MiB are free, but {(bytes + reserveBytes) >> 20} MiB are needed. Free some space.");
     }
 
+    /// <summary>The directory does not exist yet, and the first object will create it.</summary>
+    private bool IsUnused() => mayCreate && IsAbsent("") && Directory.Exists(Path.GetDirectoryName(Location));
+
     private OsFiles Open()
     {
-        if (!mayCreate && !Directory.Exists(Location))
+        if (!Directory.Exists(Location) && !IsUnused())
         {
             throw new DirectoryNotFoundException(
                 $"The backup directory {Location} does not exist. Check the path, and that its volume is mounted."

@@ -41,8 +41,8 @@ public sealed record LutraNodeOptions
     public bool Join { get => Get(OptionTable.Join); init => Set(OptionTable.Join, value); }
 
     /// <summary>
-    /// An empty node creates a cluster even if members of an existing one dial its address. Only for the first start: a node that keeps
-    /// this setting and loses its directory serves a second, empty cluster. Option: --create-cluster.
+    /// An empty node creates a cluster even if members of an existing one dial its address, or its backup has data. Only for the first
+    /// start: a node that keeps this setting and loses its directory serves a second, empty cluster. Option: --create-cluster.
     /// </summary>
     public bool CreateCluster { get => Get(OptionTable.CreateCluster); init => Set(OptionTable.CreateCluster, value); }
 
@@ -150,8 +150,9 @@ public sealed record LutraNodeOptions
     public long QuotaBytes { get => Get(OptionTable.Quota); init => Set(OptionTable.Quota, value); }
 
     /// <summary>
-    /// How long overwritten and deleted values are kept for watches and reads of past revisions; at least a second. Null: forever, so the
-    /// store grows with every write. Use the same value on every node. Option: --auto-compaction-retention.
+    /// How long overwritten and deleted values are kept for watches and reads of past revisions; at least a second. Zero: forever, and
+    /// without a default size. Null: 30 days if Lutra 0.11.0 or later has created the cluster empty, otherwise forever. Use the same value
+    /// on every node. Option: --auto-compaction-retention.
     /// </summary>
     public TimeSpan? HistoryRetention { get; init; }
 
@@ -160,7 +161,8 @@ public sealed record LutraNodeOptions
 
     /// <summary>
     /// The approximate maximum size of the history, in bytes; at least 1 MiB. Beyond it the oldest revisions are discarded even within
-    /// <see cref="HistoryRetention"/>, except those of the last five minutes. 0: no limit. Use the same value on every node.
+    /// <see cref="HistoryRetention"/>; those of the last five minutes only if the store is full. 0: a tenth of the disk or a quarter of
+    /// the quota if Lutra 0.11.0 or later has created the cluster empty, otherwise no limit. Use the same value on every node.
     /// Option: --auto-compaction-size.
     /// </summary>
     public long HistoryRetentionBytes { get => Get(OptionTable.AutoCompactionSize); init => Set(OptionTable.AutoCompactionSize, value); }
@@ -189,7 +191,7 @@ public sealed record LutraNodeOptions
     /// </summary>
     public string? PeerSecret { get => Get(OptionTable.PeerSecret); init => Set(OptionTable.PeerSecret, value); }
 
-    /// <summary>The network is trusted: do not warn that other machines can connect as peers without TLS. Option: --insecure-listen.</summary>
+    /// <summary>The network is trusted: other machines may connect as peers without a secret. Option: --insecure-listen.</summary>
     public bool InsecurePeers { get; init; }
 
     /// <summary>
@@ -239,8 +241,6 @@ public sealed record LutraNodeOptions
 
     /// <summary>The node shares its process with an application.</summary>
     internal bool IsEmbedded => Mode is NodeMode.Embedded or NodeMode.Hosted;
-
-    internal bool HasRetention => HistoryRetention is not null || HistoryRetentionRevisions > 0 || HistoryRetentionBytes > 0;
 
     /// <summary>The limit for all callers. The node's own writes, such as an undo, need the default.</summary>
     internal int OperationsMax => Math.Max(TransactionOperationsMax, LutraLimits.TransactionOperationsMax);

@@ -46,6 +46,9 @@ internal sealed class NodeOptionRules(LutraNodeOptions options)
             Add(new PeerSecrets(options.PeerSecret).ErrorIn(names));
         if (options is { PeerSecret: not null, PeerTls: not null })
             errors.Add($"{secret} and peer certificates cannot be combined.");
+        var listened = PeerSecurity.ListenersOf(options).Select(url => url.Address);
+        if (errors.Count == 0 && listened.FirstOrDefault(PeerSecurity.IsReachable) is { } reachable)
+            Add(PeerSecurity.RefusalOfListening(options, reachable));
         if (!options.AutoMembership)
             return;
         var automatic = names[OptionTable.AutoMembership];
@@ -105,7 +108,7 @@ internal sealed class NodeOptionRules(LutraNodeOptions options)
     private void CheckRetention()
     {
         var revisions = $"{nameof(options.HistoryRetentionRevisions)} is {options.HistoryRetentionRevisions}";
-        if (options.HistoryRetention is { } retention)
+        if (options.HistoryRetention is { } retention && retention != TimeSpan.Zero)
             Add(OptionTable.AutoCompactionRetention.ErrorOf(retention, names));
         if (options is { HistoryRetention: not null, HistoryRetentionRevisions: not 0 })
             errors.Add($"{revisions}, but must be 0 if {nameof(options.HistoryRetention)} is set.");

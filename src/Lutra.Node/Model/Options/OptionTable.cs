@@ -45,7 +45,8 @@ internal static class OptionTable
     { Etcd = "initial-cluster-state=existing", Property = "Join=true", Default = false };
 
     public static readonly SwitchOption CreateCluster = new(
-        "create-cluster", "Create a cluster even if members of an existing one dial this address. Only for the first start")
+        "create-cluster",
+        "Create an empty cluster even beside an existing one, its data or its backup. Only for the first start")
     { Property = "CreateCluster=true", Default = false };
 
     public static readonly SwitchOption AcceptOlderCopy = new(
@@ -98,7 +99,7 @@ internal static class OptionTable
 
     public static readonly SwitchOption InsecureListen = new(
         "insecure-listen",
-        "Allow connections from other machines without TLS, so that anyone on the network can read and write everything")
+        "Serve other machines without TLS or credentials. Without users, anyone on the network can read and write everything")
     { Property = "LutraServerOptions.InsecureListen", Setting = "InsecureListen", Default = false };
 
     public static readonly ListOption AllowedHosts = new(
@@ -186,14 +187,18 @@ internal static class OptionTable
     public static readonly TextOption AutoCompactionRetention = new(
         "auto-compaction-retention", "HOURS|DURATION|NUMBER",
         "Compact automatically and keep this much history: 1 (hour), 30m, 30d, or a number of revisions")
-    { Property = nameof(LutraNodeOptions.HistoryRetention), Bounds = new(1000, Unit: Duration), DefaultText = "0, off" };
+    {
+        Property = nameof(LutraNodeOptions.HistoryRetention),
+        Bounds = new(1000, Unit: Duration),
+        DefaultText = "30d in a cluster that was created empty, else 0, which keeps everything",
+    };
 
     public static readonly NumberOption<long> AutoCompactionSize = new(
-        "auto-compaction-size", "SIZE", "Compact automatically when the history exceeds about this size, but keep the last 5 minutes")
+        "auto-compaction-size", "SIZE", "Compact automatically when the history exceeds about this size, or the store is full")
     {
         Property = nameof(LutraNodeOptions.HistoryRetentionBytes),
         Bounds = new(0, Unit: Bytes),
-        DefaultText = "0, no limit",
+        DefaultText = "a tenth of the disk or a quarter of the quota in a cluster that was created empty, else 0, no limit",
         ExtendsEtcd = true,
     };
 
@@ -267,7 +272,7 @@ internal static class OptionTable
 
     public static readonly TextOption BackupKeyFile = new(
         "backup-key-file", "FILE", "Encrypt and authenticate the backup with the key in this file, which has at least 32 random bytes")
-    { Property = "Backup.KeyFile", Needs = BackupTo };
+    { Property = "Backup.KeyFile", Needs = BackupTo, IsSecret = true };
 
     public static readonly DurationOption BackupVerifyInterval = new(
         "backup-verify-interval",
@@ -280,7 +285,7 @@ internal static class OptionTable
     { Setting = "Follow.Endpoints", ExtendsEtcd = true };
 
     public static readonly TextOption FollowUser = new("follow-user", "NAME:PASSWORD", "A user of the source that has the role root")
-    { Setting = "Follow.User", Needs = Follow };
+    { Setting = "Follow.User", Needs = Follow, IsSecret = true };
 
     public static readonly TextOption FollowUserFile = new("follow-user-file", "FILE", "Read --follow-user from this file")
     { FileOf = FollowUser, Needs = Follow };
@@ -334,7 +339,7 @@ internal static class OptionTable
     public static readonly TextOption PeerSecret = new(
         "peer-secret", "SECRET",
         "A secret that all nodes share, for mutual TLS between them without certificates. 'lutra cert secret' generates one")
-    { Property = nameof(LutraNodeOptions.PeerSecret) };
+    { Property = nameof(LutraNodeOptions.PeerSecret), IsSecret = true };
 
     public static readonly TextOption PeerSecretFile = new("peer-secret-file", "FILE", "Read --peer-secret from this file")
     { FileOf = PeerSecret };
@@ -406,7 +411,7 @@ internal static class OptionTable
     public static readonly TextOption InitialRootPassword = new(
         "initial-root-password", "PASSWORD",
         "If authentication is disabled at startup, give the user root this password and enable it before serving clients")
-    { Setting = "InitialRootPassword", ExtendsEtcd = true };
+    { Setting = "InitialRootPassword", ExtendsEtcd = true, IsSecret = true };
 
     public static readonly TextOption InitialRootPasswordFile = new(
         "initial-root-password-file", "FILE", "Read --initial-root-password from this file")

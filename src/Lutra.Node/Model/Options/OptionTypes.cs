@@ -11,6 +11,9 @@ internal sealed class TextOption(string key, string valueName, string descriptio
     /// <summary>This option names a file that contains the value of that one, which is a secret.</summary>
     public TextOption? FileOf { get; init; }
 
+    /// <summary>The node is less protected without this option, so an empty value is a mistake and does not count as none.</summary>
+    public bool IsSecret { get; init; }
+
     public override string Expected => string.Join(" or ", Choices);
 
     public override object? Parse(string text) => Choices.Count == 0 || Choices.Contains(text) ? text : null;

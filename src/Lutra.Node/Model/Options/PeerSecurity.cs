@@ -8,20 +8,31 @@ internal static class PeerSecurity
 {
     public static bool RequiresSecret(LutraNodeOptions options) => options.PeerSecret is { } text && !new PeerSecrets(text).AllowsCleartext;
 
-    /// <summary>Whether cleartext peers are accepted from other machines without the user's consent, or by an unfinished migration.</summary>
-    public static bool IsExposed(LutraNodeOptions options)
+    /// <summary>Whether a peer must prove itself with the secret or a certificate.</summary>
+    public static bool VerifiesPeers(LutraNodeOptions options) =>
+        RequiresSecret(options) || options.PeerTls is { SkipVerification: false, AcceptsAnybody: false };
+
+    /// <summary>Whether the migration to a secret is unfinished, so that cleartext peers are still accepted.</summary>
+    public static bool IsExposed(LutraNodeOptions options) => options.PeerSecret is not null && !RequiresSecret(options);
+
+    /// <summary>Why the node must not accept peers at an address that other machines can reach, or null.</summary>
+    public static string? RefusalOfListening(LutraNodeOptions options, string address)
     {
-        if (options.PeerSecret is not null)
-            return !RequiresSecret(options);
-        if (options is { PeerTls: not null } or { InsecurePeers: true } or { ListenForPeers: false, Peers.Count: 0, Join: false })
-            return false;
-        return !IsLoopback(options.PeerListenAddress ?? options.EffectivePeerAddress);
+        if (VerifiesPeers(options) || options is { PeerSecret: not null } or { InsecurePeers: true } or { Mode: NodeMode.Etcd })
+            return null;
+        var names = options.Names;
+        return $"Other machines can connect to {address} as peers, and so read and change all data. Set {names[OptionTable.PeerSecret]} "
+            + $"on all nodes; in a running cluster, first as \"{PeerSecrets.Cleartext},SECRET\". If the network is trusted, set "
+            + $"{(names.IsEmbedded ? nameof(LutraNodeOptions.InsecurePeers) : names[OptionTable.InsecureListen])} instead.";
     }
 
     /// <summary>The addresses that only peers use.</summary>
     public static IReadOnlyList<HttpUrl> ListenersOf(LutraNodeOptions options) => !options.ListenForPeers ? []
         : options.Urls?.PeerListeners
         ?? [new HttpUrl(options is not { PeerTls: null, PeerSecret: null }, options.PeerListenAddress ?? options.EffectivePeerAddress)];
+
+    /// <summary>False also for an invalid address, at which nothing can listen.</summary>
+    public static bool IsReachable(string address) => HostAndPort.TryParse(address) is not null && !IsLoopback(address);
 
     public static bool IsLoopback(string address)
     {
@@ -30,11 +41,4 @@ internal static class PeerSecurity
             ? IPAddress.IsLoopback(ip)
             : host.Equals("localhost", StringComparison.OrdinalIgnoreCase);
     }
-
-    public static string? WarningOf(LutraNodeOptions options) => IsExposed(options) ? $"This node accepts peers without TLS. {AdviceFor(options.Names)}" : null;
-
-    public static string AdviceFor(OptionNames names) =>
-        $"Anyone who reaches its peer address can read and change all data. Set {names[OptionTable.PeerSecret]} on all nodes, "
-        + $"at first with \",{PeerSecrets.Cleartext}\" appended and then without it. If the network is trusted, set "
-        + $"{(names.IsEmbedded ? nameof(LutraNodeOptions.InsecurePeers) : names[OptionTable.InsecureListen])} instead.";
 }

@@ -42,9 +42,6 @@ internal sealed record BackupStatus(string Destination, TimeSpan Age, bool IsRes
     /// </summary>
     public IReadOnlyList<string> OtherTimelines { get; init; } = [];
 
-    /// <summary>The timeline with data that the destination had when this cluster started empty; null if none, or acknowledged.</summary>
-    internal string? StartedEmptyOver { get; init; }
-
     /// <summary>A base copy is being written.</summary>
     public bool IsWritingBase { get; init; }
 

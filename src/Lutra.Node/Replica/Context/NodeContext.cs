@@ -36,6 +36,15 @@ internal sealed record NodeContext(
     /// <inheritdoc cref="PeerOptions.Trust"/>
     internal Func<Tls.PeerTrust>? PeerTrust { get; init; }
 
+    /// <summary>Whether only peers have what a connection needs to be accepted as a peer. Never waits for a file.</summary>
+    internal Func<bool> VerifiesPeers { get; init; } = static () => true;
+
+    /// <summary>Why the node must not create an empty cluster now, or null. Never blocks.</summary>
+    internal Func<string?> ObjectionToCreating { get; init; } = static () => null;
+
+    /// <summary>An empty cluster that this node creates gets the default limits of its history.</summary>
+    internal bool LimitsNewClusters { get; init; }
+
     internal void Log(NodeEventLevel level, string message) => Tell(new NodeEvent(level, message));
 
     /// <summary>Takes status reports and requests for them, on the loop. Null: they are ignored.</summary>

@@ -7,6 +7,7 @@ using Lutra.Node.Peers;
 using Lutra.Node.Peers.Links;
 using Lutra.Node.Peers.Messages;
 using Lutra.Node.Replica.Context;
+using Lutra.Node.Replica.Members;
 using Lutra.Raft;
 
 namespace Lutra.Node.Replica.Loop;
@@ -63,6 +64,8 @@ internal sealed class FormationDriver : IDisposable
             Names = options.Names,
             Attributes = Urls?.Attributes ?? "",
             CreateCluster = options.CreateCluster,
+            Objection = context.ObjectionToCreating,
+            LimitsNewClusters = context.LimitsNewClusters,
             CanBeCalled = options.ListenForPeers || options.IsServedToPeers || !list.IsEmpty,
         };
         listed = [.. list.Entries.Select(entry => entry.ToString())];
@@ -258,15 +261,15 @@ internal sealed class FormationDriver : IDisposable
 
     /// <summary>
     /// Refuses the request of a node with another cluster name, which may only take a place that was added for it, and with automatic
-    /// membership that of a node which runs elsewhere than it says.
+    /// membership that of a node which runs elsewhere than it says. Then the <see cref="JoinRule"/> decides.
     /// </summary>
-    public bool RefusesJoining(Hello joining, PeerConnections peers)
+    public bool RefusesJoining(Hello joining, PeerConnections peers, ReplicaStorage storage)
     {
         var reason = joining.ClusterName != options.ClusterName
             ? $"No member was added for {joining.PeerAddress}, and the cluster is named '{options.ClusterName}'."
             : options.AutoMembership && !peers.IsAtItsAddress(joining)
                 ? $"The node has not answered at {joining.PeerAddress}, the address that it advertises."
-                : null;
+                : JoinRule.RefusalOf(joining.PeerAddress, context, options, storage);
         if (reason is null)
             return false;
         peers.Send(joining.Node, new FormationFrame(new JoinRefused(reason)));

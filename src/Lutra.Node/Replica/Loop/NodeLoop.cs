@@ -284,7 +284,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         loopOnly.Check();
         if (frame is FormationFrame { Message: JoinRequest asked } && Replica is not null
             && peers.HelloOf(from) is { Stage: FormationStage.Fresh } hello && hello.BaseState == 0)
-            OnJoinRequest(asked, hello, Replica.Raft);
+            OnJoinRequest(asked, hello, Replica);
         else if (frame is FormationFrame other)
             formation.Receive(from, other.Message);
         else if (frame is ReportFrame report)
@@ -295,9 +295,9 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
             PassToReplica(from, frame);
     }
 
-    private void OnJoinRequest(JoinRequest asked, Hello hello, RaftNode raft)
+    private void OnJoinRequest(JoinRequest asked, Hello hello, RunningReplica replica)
     {
-        if (formation.RefusesJoining(hello, peers) || formation.NeverMemberUpTo(asked, raft) is not { } asOf)
+        if (formation.RefusesJoining(hello, peers, replica.Storage) || formation.NeverMemberUpTo(asked, replica.Raft) is not { } asOf)
             return;
         Submit(new NodeAdmission(hello, peers)
         {

@@ -46,7 +46,7 @@ internal sealed class RunningReplica
         Latency = new LatencyMonitor(context, Raft, pauses);
         Placement = new LeaderPlacement(context, Replication, State, Maintenance, Latency);
         Elections = new RecentElections(context.Node.Clock);
-        Requests = new ReplicaRequests(context, Raft, Maintenance.Space, State, AutoMembership, () => formation.Hello);
+        Requests = new ReplicaRequests(context, Storage, Raft, Maintenance.Space, State, AutoMembership, () => formation.Hello);
         Requests.Applied(Keyspace.Applied.Index);
         status = new ReplicaStatus(Raft, Cluster, context.Node.Clock);
         var teardown = context.Node.Teardown;

@@ -44,7 +44,7 @@ internal sealed class CapacityMonitor(ReplicaContext context, ReplicaStorage sto
             return null;
         var (options, sizes) = (context.Options, storage.Tables.Sizes);
         // If keys are only added, the history is just the index of changes, which grows no faster than the data.
-        if (options.HasRetention || sizes.HistoryBytes < options.Tuning.HistoryWarningBytes || sizes.OldBytes < sizes.TableBytes / 10)
+        if (history.Limits.AreSet || sizes.HistoryBytes < options.Tuning.HistoryWarningBytes || sizes.OldBytes < sizes.TableBytes / 10)
             return null;
         return new CapacityWarning(
             "history", $"Old versions of keys take {sizes.HistoryBytes >> 20} MiB, and will grow until the disk is full.",

@@ -31,6 +31,9 @@ internal sealed class DiskSpace(ReplicatedLog log, TableStore tables, IFiles fil
     /// <summary>As of the last tick; null if it is unknown.</summary>
     public long? FreeBytes => freeBytes == DiskRoom.Unknown.FreeBytes ? null : freeBytes;
 
+    /// <summary>What may still be written. Negative if the disk is short.</summary>
+    public long RoomBytes => roomBytes;
+
     /// <summary>A table could not be written because the disk is full.</summary>
     public bool TablesOutOfSpace { get; set; }
 

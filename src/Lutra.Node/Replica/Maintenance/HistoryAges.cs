@@ -1,4 +1,5 @@
 using Lutra.Keyspace.Store;
+using Lutra.Node.Model.Options;
 using Lutra.Node.Peers.Messages;
 using Lutra.Node.Replica.Context;
 using Lutra.Raft;
@@ -16,6 +17,8 @@ internal sealed class HistoryAges : IDisposable
 
     private readonly ReplicaContext context;
     private readonly KeyspaceStore keyspace;
+    private readonly HistoryLimits given;
+    private readonly HistoryLimits withDefaults;
     private readonly RevisionTimeline? timeline;
 
     // The samples of a long retention are too far apart for the few minutes that the size limit must keep.
@@ -28,14 +31,19 @@ internal sealed class HistoryAges : IDisposable
     public HistoryAges(ReplicaContext context, KeyspaceStore keyspace)
     {
         (this.context, this.keyspace) = (context, keyspace);
-        timeline = context.Options.HistoryRetention is { } period ? new RevisionTimeline(period) : null;
-        recent = context.Options.HistoryRetentionBytes > 0 ? new RevisionTimeline(context.Options.Tuning.HistoryMinimum) : null;
+        given = HistoryLimits.Of(context.Options);
+        withDefaults = HistoryLimits.Of(context.Options, context.Identity.Cluster, context.Node.Files.Room.TotalBytes);
+        timeline = withDefaults.Age is { } period ? new RevisionTimeline(period) : null;
+        recent = withDefaults.Bytes > 0 ? new RevisionTimeline(context.Options.Tuning.HistoryMinimum) : null;
         if (context.Node.HistoryFile?.Load(context.Identity.Cluster) is { } saved)
             Merge(saved);
     }
 
+    /// <summary>The limits in force. A cluster that has ever followed another store has no defaults. Thread-safe.</summary>
+    public HistoryLimits Limits => keyspace.Following is null ? withDefaults : given;
+
     /// <summary>The revision of one retention period ago; 0 if it is unknown. Thread-safe.</summary>
-    public long ExpiredRevision => Volatile.Read(ref expiredRevision);
+    public long ExpiredRevision => Limits.Age is null ? 0 : Volatile.Read(ref expiredRevision);
 
     /// <summary>The size limit keeps the history from this revision on; 0 if it is unknown. Thread-safe.</summary>
     public long ProtectedRevision => Volatile.Read(ref protectedRevision);

@@ -18,6 +18,9 @@ internal sealed class Quota(long limitBytes, TableStore tables)
     /// <summary>The last refused write would still not fit, or the store is over its limit.</summary>
     public bool IsReached => limitBytes > 0 && (refusedBytes > 0 || sizeBytes >= limitBytes);
 
+    /// <summary>What may still be written.</summary>
+    public long RoomBytes => limitBytes == 0 ? long.MaxValue : limitBytes - sizeBytes - takenBytes;
+
     /// <summary>The reason to refuse a command, or null.</summary>
     public string? RefusalOf(ReadOnlyMemory<byte> command)
     {

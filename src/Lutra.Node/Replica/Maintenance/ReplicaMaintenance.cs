@@ -40,12 +40,12 @@ internal sealed class ReplicaMaintenance : IDisposable
         var disk = new DiskSpace(storage.Log, storage.Tables, context.Files, options.SegmentSizeBytes);
         Quotas = new QuotaAccounts(replica, storage.Keyspace, raft);
         quotaMeter = new QuotaMeter(replica, storage.Keyspace, raft, Quotas);
+        History = new HistoryAges(replica, storage.Keyspace);
+        HistorySize = new HistorySize(options, storage.Tables, storage.Keyspace, History);
         Space = new SpaceMonitor(
             raft, disk, new Quota(options.QuotaBytes, storage.Tables),
             new PrefixQuotas(Quotas, new GrowthLookups(replica, storage.Keyspace)),
-            new GarbageCollection(storage.Tables, storage.Keyspace), replica);
-        History = new HistoryAges(replica, storage.Keyspace);
-        HistorySize = new HistorySize(options, storage.Tables, storage.Keyspace, History);
+            new GarbageCollection(storage.Tables, storage.Keyspace), HistorySize, replica);
         Capacity = new CapacityMonitor(replica, storage, raft, watches, History);
         scrubbing = new Scrubbing(storage.Tables, new LogScrubber(storage.Log, context.Scheduler), context.Clock, tuning, tickMillis);
         hashing = new HashStage(storage.Keyspace, context.Scheduler);
@@ -88,7 +88,7 @@ internal sealed class ReplicaMaintenance : IDisposable
         Space.Tick();
         quotaMeter.Tick();
         History.Tick();
-        HistorySize.Tick(nowMillis);
+        HistorySize.Tick(nowMillis, Space.NeedsRoom, Space.RoomBytes);
         Capacity.Tick(nowMillis);
         // Both do nothing unless the disk was full.
         storage.Log.RetryRoom();

@@ -14,7 +14,8 @@ namespace Lutra.Node.Replica.Maintenance;
 /// Loop only.
 /// </summary>
 internal sealed class SpaceMonitor(
-    RaftNode raft, DiskSpace room, Quota quota, PrefixQuotas prefixes, GarbageCollection garbage, ReplicaContext context)
+    RaftNode raft, DiskSpace room, Quota quota, PrefixQuotas prefixes, GarbageCollection garbage, HistorySize history,
+    ReplicaContext context)
 {
     // A full follower still has room in its log for these.
     private const int SmallBytesMax = 4 * 1024;
@@ -36,6 +37,9 @@ internal sealed class SpaceMonitor(
     private long shortSinceMillis = context.Node.Clock.NowMillis;
     private long compactRevision;
 
+    // Until when the last write that found no space counts as waiting for it.
+    private long wantedUntilMillis = long.MinValue;
+
     /// <summary>For how long writes wait for space. The rest of the request timeout is left for their commit.</summary>
     public long WaitMillisMax => context.Options.RequestTimeoutMillis * 2L / 3;
 
@@ -51,7 +55,21 @@ internal sealed class SpaceMonitor(
 
     public long? DiskFreeBytes => room.FreeBytes;
 
+    /// <summary>What this node's disk and quota can still take.</summary>
+    public long RoomBytes => Math.Min(room.RoomBytes, quota.RoomBytes);
+
+    /// <summary>
+    /// Writes find no space, another leader would not help, and the last compaction has had its effect. Full members collect their own
+    /// garbage, so they get the time for which a write would wait.
+    /// </summary>
+    public bool NeedsRoom => context.Node.Clock.NowMillis < wantedUntilMillis
+        && (quota.IsReached || (room.IsShort && (IsMajorityFull || !HasVoterWithRoom))
+            ? !garbage.MayFreeSpace
+            : IsMajorityFull && !IsShortageRecent);
+
     private bool IsMajorityFull => fullPeers > 0 && CountFullVoters() is > 0 and var full && full * 2 >= raft.Configuration.Voters.Count;
+
+    private bool HasVoterWithRoom => peersWithSpace.Any(peer => peer.Value && raft.Configuration.IsVoter(peer.Key));
 
     private bool IsShortageRecent =>
         garbage.CompactRevision != compactRevision || context.Node.Clock.NowMillis - shortSinceMillis < WaitMillisMax;
@@ -132,8 +150,11 @@ internal sealed class SpaceMonitor(
         Announce();
     }
 
-    private static ForwardResult Refusal(bool isCollecting, string reason) =>
-        isCollecting ? ForwardResult.Collecting : new ForwardResult(LutraError.NoSpace, reason);
+    private ForwardResult Refusal(bool isCollecting, string reason)
+    {
+        wantedUntilMillis = context.Node.Clock.NowMillis + WaitMillisMax;
+        return isCollecting ? ForwardResult.Collecting : new ForwardResult(LutraError.NoSpace, reason + history.Advice);
+    }
 
     private void Measure()
     {
@@ -151,7 +172,7 @@ internal sealed class SpaceMonitor(
     private bool AwaitsCollection()
     {
         garbage.Collect();
-        return garbage.MayFreeSpace && IsShortageRecent;
+        return (garbage.MayFreeSpace || history.CanMakeRoom) && IsShortageRecent;
     }
 
     /// <summary>True if the reported state has changed.</summary>

@@ -10,7 +10,9 @@ namespace Lutra.Node.Replica.Members;
 /// Runs membership changes at the leader, one at a time and in order. Each is answered once it is committed and no longer joint. Transfers
 /// of leadership share the queue, because nothing may be appended meanwhile. Loop only.
 /// </summary>
-internal sealed class MemberChanges(RaftNode raft, PeerConnections peers, NodeClock clock, Random random, long timeoutMillis)
+/// <param name="refusalOfJoining">Applies the <see cref="JoinRule"/> to a peer address.</param>
+internal sealed class MemberChanges(
+    RaftNode raft, PeerConnections peers, NodeClock clock, Random random, long timeoutMillis, Func<string, string?> refusalOfJoining)
 {
     public const int WaitingMax = 64;
 
@@ -29,6 +31,8 @@ internal sealed class MemberChanges(RaftNode raft, PeerConnections peers, NodeCl
     {
         if (raft.Role != RoleName.Leader)
             answered(MemberChangeOutcome.AskAgain("This node is not the leader."));
+        else if (change is AdmitNode admit && refusalOfJoining(admit.PeerAddress) is { } refusal)
+            answered(MemberChangeOutcome.Refuse(LutraError.ChangeRefused, refusal));
         else if (waiting.Count >= WaitingMax)
             answered(MemberChangeOutcome.Refuse(LutraError.Overloaded,
                 $"Too many pending membership changes (the limit is {WaitingMax}). Nothing was changed; try again later."));

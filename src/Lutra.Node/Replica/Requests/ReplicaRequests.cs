@@ -24,11 +24,15 @@ internal sealed class ReplicaRequests
     private readonly MemberTasks memberTasks;
 
     /// <param name="hello">This node's current hello.</param>
-    public ReplicaRequests(ReplicaContext context, RaftNode raft, SpaceMonitor space, StateMachine state, AutoMembership? automatic, Func<Hello> hello)
+    public ReplicaRequests(
+        ReplicaContext context, ReplicaStorage storage, RaftNode raft, SpaceMonitor space, StateMachine state, AutoMembership? automatic,
+        Func<Hello> hello)
     {
         var (peers, clock, options) = (context.Peers, context.Node.Clock, context.Options);
         var numbers = new RequestNumbers(context.Identity.Origin);
-        memberChanges = new MemberChanges(raft, peers, clock, context.Node.Random, options.RequestTimeoutMillis);
+        memberChanges = new MemberChanges(
+            raft, peers, clock, context.Node.Random, options.RequestTimeoutMillis,
+            address => JoinRule.RefusalOf(address, context.Node, options, storage));
         memberTasks = new MemberTasks(raft, peers, memberChanges, automatic, hello, context.Node.Random, context.Node.Tell);
         proposals = new Proposals(raft, space, peers, state.Pending, () => state.QueuedBytes, clock, options, numbers);
         reads = new Reads(raft, clock, options, numbers);

@@ -3,7 +3,9 @@ using Lutra.Keyspace.Model;
 using Lutra.Node.Admission;
 using Lutra.Node.Api;
 using Lutra.Node.Api.Audit;
+using Lutra.Node.Api.Host;
 using Lutra.Node.Model;
+using Lutra.Node.Model.Options;
 using Lutra.Server.Auth;
 using Lutra.Server.Calls.Auth.Workloads;
 using Lutra.Server.Transport.Tls;
@@ -12,10 +14,13 @@ using Microsoft.IdentityModel.JsonWebTokens;
 namespace Lutra.Server.Calls.Auth;
 
 /// <summary>
-/// Authenticates the callers of all APIs by token, password or certificate. While authentication is disabled everybody is anonymous.
+/// Authenticates the callers of all APIs by token, password or certificate. While authentication is disabled everybody is anonymous,
+/// or is refused if there is a <see cref="Demand"/>.
 /// </summary>
 internal sealed class Authenticator : IDisposable
 {
+    private const string NotCaughtUp = "This node has not caught up with a cluster yet; see its log. Nothing was changed.";
+
     private readonly AuthOptions options;
     private readonly Jwt? jwt;
     private readonly PasswordCache passwords;
@@ -28,11 +33,24 @@ internal sealed class Authenticator : IDisposable
         passwords = new PasswordCache(options.Time);
     }
 
+    /// <summary>Null if the store may be open.</summary>
+    public UsersDemand? Demand { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
     /// <inheritdoc cref="AuthOptions.CertificatesNameUsers"/>
     public bool CertificatesNameUsers => options.CertificatesNameUsers;
 
     /// <summary>Whether every caller is anonymous and may do everything, so that credentials need not be read.</summary>
-    public bool IsOpen(LutraNode node) => !IsBootstrapping(node) && node is { HasCaughtUp: true, Auth.IsEnabled: false };
+    public bool IsOpen(LutraNode node) => Demand is null && !IsBootstrapping(node) && node is { HasCaughtUp: true, Auth.IsEnabled: false };
+
+    /// <summary>From now on, refuses clients while authentication is disabled.</summary>
+    public void Require(LutraNode node, UsersDemand demand)
+    {
+        Demand = demand;
+        node.Lifecycle.Users.Require(demand);
+    }
+
+    /// <summary>Why clients are refused for lack of users, or null.</summary>
+    public string? RefusalOf(LutraNode node) => node.Auth.IsEnabled || IsBootstrapping(node) ? null : Demand?.Refusal(node.Options.Names);
 
     /// <summary>
     /// Returns the node limited to the caller's permissions. A restarted node first catches up, since its stored users may be outdated.
@@ -41,7 +59,9 @@ internal sealed class Authenticator : IDisposable
     /// <param name="showsData">False for calls that only report the state of this node.</param>
     public ValueTask<CallerNode> AuthenticateAsync(LutraNode node, ClientAccount client, in RequestCredentials credentials, bool showsData, CancellationToken stop)
     {
-        return node.HasCaughtUp && !IsBootstrapping(node) ? AuthenticateAsync(node, client, credentials, stop) : SlowAsync(credentials);
+        return node.HasCaughtUp && !IsBootstrapping(node) && (Demand is null || node.Auth.IsEnabled)
+            ? AuthenticateAsync(node, client, credentials, stop)
+            : SlowAsync(credentials);
 
         async ValueTask<CallerNode> SlowAsync(RequestCredentials given)
         {
@@ -53,6 +73,9 @@ internal sealed class Authenticator : IDisposable
                     LutraError.Unavailable, $"This node is waiting for its cluster to {awaited}. Nothing was changed.");
             }
 
+            // A node that waits for its cluster may still say so.
+            if ((showsData || node.HasCaughtUp) && RefusalOf(node) is { } refusal)
+                throw new LutraException(LutraError.Unavailable, node.HasCaughtUp ? refusal : NotCaughtUp);
             return await AuthenticateAsync(node, client, given, stop);
         }
     }
@@ -70,7 +93,15 @@ internal sealed class Authenticator : IDisposable
         if (credentials.Certificate?.SpiffeId is { } id && FromSpiffeId(node.Auth, id) is { } identity)
             return new(node.CreateCaller(identity, null, new(CredentialKind.Spiffe)));
         if (options.CertificatesNameUsers && credentials.Certificate?.User is { Length: > 0 } named)
-            return new(node.CreateCaller(Now(), Now, new(CredentialKind.Certificate)));
+        {
+            // The common name must not take the place of an issuer that was deleted. etcd has no issuers, and knows only that name.
+            return credentials.Certificate.SpiffeId is { } orphan && (node.Options.Mode != NodeMode.Etcd || !node.Auth.Issuers.IsEmpty)
+                ? throw new LutraException(
+                    LutraError.LoginFailed,
+                    $"No issuer has the trust domain {SpiffeId.TrustDomainOf(orphan)}. Add one, or use a certificate without a SPIFFE ID.")
+                : new(node.CreateCaller(Now(), Now, new(CredentialKind.Certificate)));
+        }
+
         return new(node.As(Caller.Nobody));
 
         Caller Now() => node.Host.Users.CallerOf(named, node.Auth);

@@ -25,7 +25,7 @@ internal static class BackupCheck
         MemberReport[] backups = [.. cluster.Reports.Where(HasBackup)];
         Finding?[] found =
         [
-            OfEmptyStart(cluster, best), OfAge(cluster, best), OfFailures(best, backups), OfNewGaps(best), OfGaps(best),
+            OfAge(cluster, best), OfFailures(best, backups), OfNewGaps(best), OfGaps(best),
             OfOtherTimelines(best), OfVerification(cluster, best), OfInterruption(best),
             .. OfSettings(cluster, backups), OfFollowers(best, backups),
         ];
@@ -53,19 +53,6 @@ internal static class BackupCheck
             best.BackupVerifyInterruption is null ? null : "The last attempt to verify it was interrupted.",
         ];
         return string.Join(' ', sentences.OfType<string>());
-    }
-
-    private static Finding? OfEmptyStart(ClusterView cluster, MemberReport best)
-    {
-        if (best.BackupStartedEmptyOver is not { } timeline)
-            return null;
-        var inCode = cluster.Names == OptionNames.Embedded ? $" with {nameof(LutraNode.AcknowledgeBackupDamageAsync)} or this command" : "";
-        return new Finding(
-            "started_empty", null, FindingLevel.Problem,
-            $"This cluster has started empty, but its backup destination has data: the timeline {timeline}.",
-            "If the data directories were lost, stop all nodes and restore that timeline by its name; see docs/operating/backup.md. "
-            + $"If the fresh start was intended, acknowledge it{inCode}:",
-            Acknowledge);
     }
 
     private static Finding? OfAge(ClusterView cluster, MemberReport best)

@@ -58,8 +58,9 @@ internal static class MemberCheck
         {
             return new Finding(
                 "unreachable", member.Name, FindingLevel.Problem, $"Node {member.Name} accepts connections, but the TLS handshake fails.",
-                $"{link.Failure?.TrimEnd('.')}. "
-                + $"Give all nodes the same {cluster.Names[OptionTable.PeerSecret]}, or valid certificates of the same CA.");
+                $"{link.Failure?.TrimEnd('.')}. " + (cluster.Own.Certificates?.Any(certificate => certificate.ForPeers) == true
+                    ? "Give it a valid peer certificate and the CAs that the other nodes have. After 'lutra init', copy its credentials."
+                    : $"Give all nodes the same {cluster.Names[OptionTable.PeerSecret]}, or valid certificates of the same CA."));
         }
 
         MemberReport[] connected = [.. cluster.Reports.Where(report => report.PeerOf(member.Member) is { Connected: true })];

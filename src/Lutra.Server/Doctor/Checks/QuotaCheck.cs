@@ -15,7 +15,7 @@ internal static class QuotaCheck
             yield break;
         foreach (var use in cluster.Quotas.Where(use => use.UsedBytes >= use.Quota.Bytes * 0.8))
             yield return OfPrefix(use);
-        if (cluster.Reports.Where(node => node.Settings.HistoryRetentionBytes == 0).ToArray() is [_, ..] unbounded)
+        if (cluster.Reports.Where(node => node is { Settings.HistoryRetentionBytes: 0, HistoryBytesMax: 0 }).ToArray() is [_, ..] unbounded)
         {
             yield return new Finding(
                 "quota_history", null, FindingLevel.Warning,

@@ -23,7 +23,9 @@ internal static class TlsCheck
             {
                 yield return new Finding(
                     "cleartext_peers", node.Name, FindingLevel.Problem,
-                    $"Node {node.Name} accepts peers without TLS.", PeerSecurity.AdviceFor(cluster.Names))
+                    $"Node {node.Name} accepts peers without TLS.",
+                    "Anyone who reaches its peer address can read and change all data. Once all nodes have a secret, "
+                    + $"remove \"{PeerSecrets.Cleartext}\" from {cluster.Names[OptionTable.PeerSecret]}.")
                 {
                     Cause = FindingCause.Choice,
                 };
@@ -33,6 +35,8 @@ internal static class TlsCheck
                 yield return OfOpenPeers(node, cluster.Names);
             }
 
+            if (node.OldConnections > 0)
+                yield return OfOldConnections(node);
             foreach (var fault in node.CertificateFaults)
             {
                 yield return new Finding(
@@ -79,6 +83,16 @@ internal static class TlsCheck
             Cause = FindingCause.Choice,
         };
     }
+
+    private static Finding OfOldConnections(MemberReport node) => new(
+        "old_connections", node.Name, FindingLevel.Warning,
+        $"Node {node.Name} has {Figures.Count(node.OldConnections, "client connection")} from before its certificate changed to a new CA.",
+        (node.OldConnectionHosts is { } hosts ? $"The clients are at {hosts}. " : "")
+        + "One that lacks the new CA works only until it has to connect again. Give it that CA, and restart it.")
+    {
+        Over = $"All clients of node {node.Name} have connected under its new CA.",
+        Cause = FindingCause.Choice,
+    };
 
     private static Finding OfOpenPeers(MemberReport node, OptionNames names)
     {

@@ -190,7 +190,7 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
 
     // A program may not expect a response without events, so it is spared one in a store that is never compacted.
     private void SendFinalProgress() =>
-        sender.SendFinalProgress(includesUnrequested: call.Node.Options.HasRetention || call.Node.CompactRevision.Value > 0);
+        sender.SendFinalProgress(includesUnrequested: HistoryLimits.Of(call.Node.Options).AreSet || call.Node.CompactRevision.Value > 0);
 
     private long NextId()
     {

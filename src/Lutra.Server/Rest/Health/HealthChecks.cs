@@ -1,4 +1,5 @@
 using Lutra.Keyspace.Model;
+using Lutra.Server.Calls.Auth;
 
 namespace Lutra.Server.Rest.Health;
 
@@ -13,13 +14,17 @@ internal sealed class HealthChecks
     private readonly LutraNode node;
     private readonly CancellationToken draining;
     private readonly RestFaceOptions options;
+    private readonly Authenticator authenticator;
     private readonly ReadinessCheck source;
+    private readonly ReadinessCheck users;
 
-    public HealthChecks(LutraNode node, RestFaceOptions options, CancellationToken draining)
+    public HealthChecks(LutraNode node, Authenticator authenticator, RestFaceOptions options, CancellationToken draining)
     {
         this.node = node;
         this.draining = draining;
         this.options = options;
+        this.authenticator = authenticator;
+        users = new ReadinessCheck("users", _ => new(authenticator.RefusalOf(node)));
 
         // Calls on the node itself would wait while it starts.
         Store = node.As(Caller.Inside);
@@ -46,6 +51,8 @@ internal sealed class HealthChecks
         get
         {
             var checks = FollowsAnotherStore ? [.. field, source] : field;
+            if (authenticator.Demand is not null)
+                checks = [.. checks, users];
             return IsDraining ? [.. checks, Shutdown] : checks;
         }
     }

@@ -14,7 +14,7 @@ internal static class KeyListRoutes
     public static RestRoute[] All =>
     [
         RestRoute.Get("/keys", RequiredAccess.Keys, ListAsync),
-        RestRoute.Delete("/keys", RequiredAccess.Keys, DeleteAsync) with { Honors = IdempotencyKey, Refuses = Preconditions },
+        RestRoute.Delete("/keys", RequiredAccess.Keys, DeleteAsync) with { Honors = IdempotencyKey },
     ];
 
     private static async Task ListAsync(RestCall call)

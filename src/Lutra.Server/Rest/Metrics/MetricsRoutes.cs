@@ -28,7 +28,8 @@ internal static class MetricsRoutes
         if (call.Api.GrpcCounters is { } calls)
             GrpcMetrics.Write(text, calls);
 
-        ClientMetrics.Write(text, node.Clients, call.Api.ConnectionsMax, showsPrefixes: !node.Auth.IsEnabled);
+        var isOpen = !node.Auth.IsEnabled && call.Api is { RequiresCertificates: false, Authenticator.Demand: null };
+        ClientMetrics.Write(text, node.Clients, call.Api.ConnectionsMax, showsPrefixes: isOpen);
         BlockCacheMetrics.Write(text, node.Lifecycle.Running?.BlockCache);
         QuotaMetrics.Write(text, node.Lifecycle.Running?.QuotaUses ?? []);
         FindingMetrics.Write(text, call.Api.Findings());

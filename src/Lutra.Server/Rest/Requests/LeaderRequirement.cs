@@ -14,10 +14,11 @@ internal static class LeaderRequirement
         : ValueTask.CompletedTask;
 
     /// <summary>The same for a long-running request, which also takes the parameter, and must end if the leader is lost later.</summary>
+    /// <param name="isDefault">A leader is required unless the parameter is false.</param>
     /// <returns>Null if no leader is required.</returns>
-    public static async ValueTask<LeaderTimeout?> StartAsync(RestCall call, QueryParameters query)
+    public static async ValueTask<LeaderTimeout?> StartAsync(RestCall call, QueryParameters query, bool isDefault = false)
     {
-        if (!query.Flag(Parameter) && !HasHeader(call))
+        if (!(query.Has(Parameter) ? query.Flag(Parameter) : isDefault) && !HasHeader(call))
             return null;
         await LeaderWait.WaitAsync(call.Api.Node, NoLeader, call.Aborted);
         return LeaderTimeout.Start(call.Api.Node, call.Api.Options.Time);

@@ -14,7 +14,7 @@ internal static class AccountRoutes
     public static RestRoute[] All =>
     [
         RestRoute.Get(Path, RequiredAccess.Root, GetAsync),
-        RestRoute.Put(Path, RequiredAccess.Root, PutAsync) with { Refuses = RouteHeaders.IdempotencyKey },
+        RestRoute.Put(Path, RequiredAccess.Root, PutAsync) with { RefusesIdempotencyKey = true },
     ];
 
     private static async Task GetAsync(RestCall call)

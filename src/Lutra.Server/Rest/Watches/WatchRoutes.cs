@@ -28,7 +28,7 @@ internal static class WatchRoutes
         var query = call.ParseQuery(Parameters, repeatable: "filter");
         var watch = Read(call, query) with { AllowPartialRevisions = true };
         var load = call.Count(watch.Range);
-        using var leaderless = await LeaderRequirement.StartAsync(call, query);
+        using var leaderless = await LeaderRequirement.StartAsync(call, query, isDefault: true);
         var stream = new EventStreamWriter(call);
         if (query.Flag("initial"))
         {

@@ -21,6 +21,8 @@ public sealed class ListenException : IOException
         + $"set {names[OptionTable.InsecureListen]} if the network is trusted.",
         null);
 
+    internal static ListenException Refused(string message) => new(message, null);
+
     /// <summary>Notes the endpoint on a failure to bind it, for <see cref="Explain"/>. Kestrel passes on only the exception.</summary>
     internal static void Annotate(SocketException fault, EndPoint endpoint) => fault.Data[nameof(EndPoint)] = endpoint;
 

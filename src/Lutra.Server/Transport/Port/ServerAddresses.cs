@@ -38,6 +38,9 @@ internal sealed record ServerAddresses(IReadOnlyList<ServerListener> Clients, IR
             : new(clients, metrics) { Late = late };
     }
 
+    /// <summary>The first address for clients that other machines can reach, or null.</summary>
+    public ListenAddress? Reachable => Clients.FirstOrDefault(listener => !listener.Address.IsLoopback)?.Address;
+
     public bool IsLate(IPEndPoint local) => Late.Any(listener => Binds(listener, local));
 
     public bool IsForMetrics(IPAddress? localIp, int localPort) => Metrics.Any(listener => listener.Covers(localIp, localPort));

@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using Lutra.Tls;
 
 namespace Lutra.Server.Transport.Tls;
@@ -18,6 +19,9 @@ internal sealed class CallerCertificate(PeerProof peer)
 
     /// <summary>Null unless the caller is a trusted client.</summary>
     public AcceptedCertificate? Client { get; set; }
+
+    /// <summary>The certificate that the server has shown to the caller.</summary>
+    public X509Certificate2? ServerCertificate { get; set; }
 
     /// <summary>Whether the caller is a trusted peer.</summary>
     public PeerProof Peer { get; set; } = peer;

@@ -59,6 +59,7 @@ internal sealed class ServerTls
         var standing = new CallerCertificate(peers?.Judge(null, []) ?? PeerProof.Refused("peers cannot connect at this address"));
         context.Connection.Features.Set(standing);
         var current = own.Current;
+        standing.ServerCertificate = current.Own?.TargetCertificate;
         var remote = context.Connection.RemoteEndPoint;
         return ValueTask.FromResult(options.Protocols.ApplyTo(new SslServerAuthenticationOptions
         {
@@ -84,7 +85,10 @@ internal sealed class ServerTls
         TrustMonitor.Add(client, fault => untrusted.TrySetResult(fault));
         TrustMonitor.Add(peer, fault => untrusted.TrySetResult(fault));
         var serving = next(connection);
+        if (standing.ServerCertificate is { } shown && (client is not null || peer is null))
+            own.Connections.Add(standing, shown, (connection.RemoteEndPoint as IPEndPoint)?.Address.ToString() ?? "this machine");
         await Task.WhenAny(serving, untrusted.Task);
+        own.Connections.Remove(standing);
         TrustMonitor.Remove(client);
         TrustMonitor.Remove(peer);
         if (!serving.IsCompleted)

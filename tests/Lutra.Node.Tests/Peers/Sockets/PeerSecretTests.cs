@@ -1,7 +1,6 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Lutra.Node.Model.Options;
 using Lutra.Node.Platform.Network;
 using Lutra.Tls;
 
@@ -58,11 +57,14 @@ public sealed class PeerSecretTests
     [InlineData("app1:7101", null, false, true)]
     [InlineData("app1:7101", null, true, false)]
     [InlineData("app1:7101", New, false, false)]
-    [InlineData("app1:7101", $"cleartext,{New}", true, true)]
+    [InlineData("app1:7101", $"cleartext,{New}", false, false)]
     [InlineData("localhost:7101", null, false, false)]
     [InlineData("[::1]:7101", null, false, false)]
-    public void Cleartext_beyond_this_machine_causes_a_warning_unless_it_was_chosen(string address, string? secret, bool insecure, bool warns) =>
-        Assert.Equal(warns, PeerSecurity.WarningOf(new() { PeerAddress = address, ListenForPeers = true, PeerSecret = secret, InsecurePeers = insecure }) is not null);
+    public void Cleartext_beyond_this_machine_is_refused_unless_it_was_chosen(string address, string? secret, bool insecure, bool isRefused)
+    {
+        var options = new LutraNodeOptions { PeerAddress = address, ListenForPeers = true, PeerSecret = secret, InsecurePeers = insecure };
+        Assert.Equal(isRefused ? 1 : 0, options.Errors().Count(error => error.Contains("set InsecurePeers", StringComparison.Ordinal)));
+    }
 
     [Fact]
     public async Task A_key_and_a_CA_without_a_certificate_are_refused() =>

@@ -6,7 +6,7 @@ builder.Logging.ClearProviders();
 builder.AddLutraNode();
 await using var app = builder.Build();
 var node = app.Services.GetRequiredService<LutraNode>();
-app.MapLutra(node);
+app.MapLutra(node).AllowAnonymous();
 await app.StartAsync();
 await node.WaitUntilReadyAsync();
 await node.PutAsync("name", "otter");

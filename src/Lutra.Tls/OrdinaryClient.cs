@@ -1,0 +1,25 @@
+using System.Security.Cryptography.X509Certificates;
+
+namespace Lutra.Tls;
+
+/// <summary>
+/// Judges a server's certificate as the clients of Go, Python and browsers do, which are stricter than Lutra's own. They are given only the
+/// root of a chain, so the server must send the rest, and they do not take a common name for a host.
+/// </summary>
+internal static class OrdinaryClient
+{
+    /// <summary>Returns why such a client refuses a certificate, or null.</summary>
+    /// <param name="sent">The certificates that the server sends with it.</param>
+    /// <param name="authorities">The chain of the CA. If it has no root, its topmost certificates are trusted.</param>
+    /// <param name="host">Null: any.</param>
+    public static string? FaultOf(
+        X509Certificate2 certificate, X509Certificate2Collection sent, X509Certificate2Collection authorities, string? host)
+    {
+        if (host is not (null or ['*', ..]) && !certificate.MatchesHostname(host, allowWildcards: true, allowCommonName: false))
+            return $"its alternative names do not cover {host}";
+        X509Certificate2[] roots = [.. authorities.Where(ca => ca.Subject == ca.Issuer)];
+        if (roots.Length == 0)
+            roots = [.. authorities.Where(ca => authorities.All(other => other.Subject != ca.Issuer))];
+        return CertificateTrust.FaultOfServer(certificate, sent, [.. roots])?.TrimEnd('.');
+    }
+}

@@ -1,0 +1,72 @@
+namespace Lutra.Acceptance.Upgrades;
+
+/// <summary>Clusters of the previous release meet the defaults that it did not have.</summary>
+public sealed class SafeDefaultsTests
+{
+    private const string Secret = "0123456789abcdef0123456789abcdef";
+
+    [Fact]
+    public async Task An_open_cluster_stops_the_upgrade_at_its_first_node_until_it_has_users()
+    {
+        await using var cluster = await RealCluster.StartAsync(3, await OldRelease.ProgramAsync(), $"--peer-secret={Secret}");
+        await cluster.Client.PutAsync("name", "otter");
+        cluster.Program = LutraProcess.Program;
+        await RestartAsync(cluster, 0, Exposed(0));
+        await cluster.Process(0).ExitedAsync(TimeSpan.FromMinutes(2));
+        Assert.Contains("authentication is not enabled", cluster.Process(0).Output, StringComparison.Ordinal);
+        await cluster.Client.PutAsync("name", "beaver");
+
+        await using var root = cluster.Connect(cluster.Urls, TimeSpan.FromMinutes(2), new("root", "secret"));
+        foreach (var change in (AuthChange[])[new AddUser("root", "secret"), new GrantRole("root", "root"), new EnableAuth()])
+            await root.Users.ChangeAsync(change);
+        foreach (var node in cluster.All)
+        {
+            await RestartAsync(cluster, node, Exposed(node));
+            await cluster.ReadyAsync(node);
+            await root.PutAsync("name", $"{node}");
+        }
+
+        // The address of the test has no TLS, and stays on loopback.
+        string[] Exposed(int node) =>
+        [
+            "--auto-tls", $"--listen=0.0.0.0:{cluster.SecondAddress(node).Split(':')[^1]}", $"--listen-more=http://{cluster.Address(node)}",
+        ];
+    }
+
+    [Fact]
+    public async Task An_old_store_keeps_its_history_when_a_replaced_member_leads()
+    {
+        await using var cluster = await RealCluster.StartAsync(3, await OldRelease.ProgramAsync(), "--quota=4MiB");
+        var first = await cluster.Client.PutAsync("status", "first");
+        cluster.Program = LutraProcess.Program;
+        cluster.Kill(0);
+        Directory.Delete(cluster.DataDirectory(0), recursive: true);
+        await cluster.Client.ChangeMembersAsync(new ReplaceMember("1"));
+        cluster.Start(0, "--join", "--leader-priority=1");
+        await Poll.UntilAsync(async () => await cluster.LeaderAsync() == 0);
+
+        var (random, value) = (new Random(1), new byte[200_000]);
+        var full = await Assert.ThrowsAsync<LutraException>(async () =>
+        {
+            for (var put = 0; put < 60; put++)
+            {
+                random.NextBytes(value);
+                await cluster.ClientOf(0).PutAsync(new PutOperation("status"u8.ToArray(), value));
+            }
+        });
+        Assert.Equal(LutraError.NoSpace, full.Error);
+        string[] read = ["get", "status", $"--at={first.Revision.Value}", $"--endpoints={cluster.Endpoints}", "--timeout=60"];
+        Assert.Equal("first", await LutraProcess.LineAsync(read));
+    }
+
+    private static async Task RestartAsync(RealCluster cluster, int node, string[] options)
+    {
+        if (cluster.IsRunning(node))
+        {
+            cluster.Process(node).Terminate();
+            await cluster.Process(node).ExitedAsync(TimeSpan.FromMinutes(2));
+        }
+
+        cluster.Start(node, options);
+    }
+}
