@@ -51,6 +51,11 @@ public sealed class SalvageTests
 
         Assert.All(Enumerable.Range(0, Keys), key => Assert.Equal(ValueOf(key), cluster.Get(Only, $"k{key:00}")));
         cluster.MustPut(Only, "k01", "new");
+
+        // That block may have had users, so nobody gets in until root has a password.
+        var auth = Only.Loop!.Replica!.Keyspace.Auth;
+        Assert.True(auth.IsEnabled);
+        Assert.True(Assert.Single(auth.Users.Values) is { Name: "root", IsRoot: true, PasswordHash: "", NoPassword: false });
     }
 
     [Theory]

@@ -55,8 +55,8 @@ public sealed class LostMajorityTests : IAsyncLifetime
     {
         const string Header = "Lutra-Require-Leader: true";
         using var http = new HttpClient { BaseAddress = new Uri($"http://{remaining.Address}") };
-        using var patient = new StreamReader(await http.GetStreamAsync("/watch?key=a"));
-        using var requiring = new StreamReader(await http.GetStreamAsync("/watch?key=a&require_leader"));
+        using var patient = new StreamReader(await http.GetStreamAsync("/watch?key=a&require_leader=false"));
+        using var requiring = new StreamReader(await http.GetStreamAsync("/watch?key=a"));
         await using var transport = new Lutra.Client.Rest.RestTransport();
         var watching = transport.Open(http.BaseAddress).WatchAsync(new WatchOperation(KeyRange.All)).CountAsync().AsTask();
         var holder = (await remaining.SendAsync("POST /locks/job?ttl=600")).Number("lease");
@@ -68,7 +68,7 @@ public sealed class LostMajorityTests : IAsyncLifetime
         Assert.Matches("\n\nevent: error\ndata: .*\"unavailable\".*\n\n$", await requiring.ReadToEndAsync());
         Assert.Contains("no leader", (await Assert.ThrowsAsync<LutraException>(() => watching)).Message, StringComparison.Ordinal);
         Assert.Equal(503, (await waiting).Status);
-        Assert.Equal(503, (await remaining.SendAsync("GET /watch?require_leader")).Status);
+        Assert.Equal(503, (await remaining.SendAsync("GET /watch")).Status);
         Assert.Equal(503, (await remaining.SendAsync("GET /keys?consistency=local", header: Header)).Status);
         Assert.Equal(200, (await remaining.SendAsync("GET /status", header: Header)).Status);
 

@@ -2,7 +2,10 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Lutra.Client;
+using Lutra.Node.Api;
+using Lutra.Node.Api.Reports;
 using Lutra.Node.Model.Options;
+using Lutra.Server.Calls.Auth;
 using Lutra.Server.Tls;
 using Lutra.Server.Transport.Tls;
 using Lutra.Tls;
@@ -50,6 +53,50 @@ public sealed class OpenConnectionTests : IDisposable
         await ClosedAsync(orphaned);
         await node.PutAsync("a", "later");
         await Poll.UntilAsync(async () => (await kept.ReadLineAsync())!.Contains("later", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Connections_from_before_a_new_CA_are_reported_but_not_those_from_before_a_renewal()
+    {
+        await using var node = await LutraNode.StartInMemoryAsync();
+        await using var server = await ServeAsync(node);
+        using var watch = await WatchAsync(server, ca.Issue("client"));
+
+        await ShowAsync(ca.Issue("node"));
+        Assert.Equal(0, (await ReportAsync()).OldConnections);
+        await ShowAsync(former.Issue("node"));
+        Assert.True(await ReportAsync() is { OldConnections: 1, OldConnectionHosts: "127.0.0.1" });
+        watch.Close();
+        await Poll.UntilAsync(async () => (await ReportAsync()).OldConnections == 0);
+
+        async Task<MemberReport> ReportAsync() =>
+            await server.Check.Reports.CreateAsync(await node.StatusAsync(), isForRoot: true, CancellationToken.None);
+
+        Task ShowAsync(X509Certificate2 certificate)
+        {
+            Save(certificate, "node");
+            return Poll.UntilAsync(() => node.Lifecycle.ClientTls!.Current.Own!.TargetCertificate.Equals(certificate));
+        }
+    }
+
+    [Fact]
+    public async Task A_SPIFFE_certificate_without_an_issuer_does_not_log_in_by_its_common_name()
+    {
+        await using var node = await LutraNode.StartInMemoryAsync();
+        foreach (var change in (AuthChange[])[new AddUser("root", "secret"), new GrantRole("root", "root"), new EnableAuth()])
+            await node.Users.ChangeAsync(change);
+        using var authenticator = new Authenticator(new() { CertificatesNameUsers = true });
+
+        Assert.Equal("root", (await LogInAsync(null)).Caller.Name);
+        var refused = await Assert.ThrowsAsync<LutraException>(() => LogInAsync("spiffe://example.org/web"));
+        Assert.Equal(LutraError.LoginFailed, refused.Error);
+
+        async Task<CallerNode> LogInAsync(string? id)
+        {
+            var certificate = new CallerCertificate(PeerProof.Anybody) { ClientFault = null, User = "root", SpiffeId = id };
+            var credentials = RequestCredentials.OfHeader(default, certificate);
+            return await authenticator.AuthenticateAsync(node, null!, credentials, showsData: true, CancellationToken.None);
+        }
     }
 
     [Fact]

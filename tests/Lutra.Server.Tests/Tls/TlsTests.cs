@@ -146,9 +146,9 @@ public sealed class TlsTests : IDisposable
     }
 
     [Fact]
-    public async Task With_tls_a_server_may_listen_beyond_loopback()
+    public async Task With_tls_and_client_certificates_a_server_may_listen_beyond_loopback()
     {
-        await using var server = await StartAsync(address: "0.0.0.0:0");
+        await using var server = await StartAsync(clientsMustShow: true, address: "0.0.0.0:0");
         await Assert.ThrowsAsync<ListenException>(() => RunningServer.StartAsync(options => options with { Address = "0.0.0.0:0" }));
     }
 
