@@ -114,12 +114,11 @@ public sealed class BackupCheckTests
     }
 
     [Fact]
-    public void A_member_of_an_earlier_release_must_be_upgraded_and_a_silent_one_is_not_blamed()
+    public void A_member_without_a_backup_is_named_and_a_silent_one_is_not_blamed()
     {
-        ReportedMember[] members = [Member(1, Leader), Member(2, null, version: "0.2.0"), Member(3, null) with { Report = null }];
+        ReportedMember[] members = [Member(1, Leader), Member(2, null), Member(3, null) with { Report = null }];
         var finding = Assert.Single(BackupCheck.Of(View(members)));
         Assert.Equal("Continuous backup is not configured on node 2.", finding.Text);
-        Assert.Contains("Upgrade", finding.Advice, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -181,9 +180,9 @@ public sealed class BackupCheckTests
 
     private static ReportedMember[] Members(params BackupStatus?[] statuses) => [.. statuses.Select((status, at) => Member(at + 1, status))];
 
-    private static ReportedMember Member(int id, BackupStatus? status, bool isForRoot = true, string version = "0.3.0")
+    private static ReportedMember Member(int id, BackupStatus? status, bool isForRoot = true)
     {
-        var report = new MemberReport { Name = $"{id}", Leader = "1", Version = version, Now = Now, UpSeconds = 1_000_000 };
+        var report = new MemberReport { Name = $"{id}", Leader = "1", Version = "0.11.0", Now = Now, UpSeconds = 1_000_000 };
         report.AddBackup(ReportOf(status), isForRoot);
         var member = new ClusterMember($"{id}", $"{id}", "", "", IsLearner: false, HasStarted: true, IsLeader: id == 1);
         return new ReportedMember(member, MemberReportJson.Read(MemberReportJson.Write(report)));

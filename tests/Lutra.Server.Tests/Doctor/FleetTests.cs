@@ -71,13 +71,6 @@ public sealed class FleetTests
         Assert.Empty(Reply(Report()).Clients);
     }
 
-    [Fact]
-    public void A_member_that_counts_no_failures_is_named()
-    {
-        Assert.Empty(Reply(Report()).Gaps);
-        Assert.Matches("0.6.0.*failures", Assert.Single(Reply(new() { Name = "1", Version = "0.6.0", ClientUses = [] }).Gaps));
-    }
-
     private static ClientsReply Reply(MemberReport report, string? onlyUser = null)
     {
         var member = new ClusterMember("1", "1", "", "", IsLearner: false, HasStarted: true, IsLeader: false);

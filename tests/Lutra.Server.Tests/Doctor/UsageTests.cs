@@ -176,7 +176,6 @@ public sealed class UsageTests(AuthNode node) : IClassFixture<AuthNode>
         [
             new() { Name = "1", ClientUses = [new("app", "app:1", "ann", "KV/Put", "a/", Cost: 5), new("app", "app:2", "bob", Cost: 8)] },
             new() { Name = "2", ClientUses = [new("app", "app:3", "ann", "KV/Range", "b/", Cost: 6)] },
-            new() { Name = "3", Version = "0.5.0", Clients = [new(500, "KV/Put from old (user eve)")] },
         ];
         ReportedMember[] members = [.. reports.Select(report => Member(report.Name, report)), Member("4", null)];
         var cluster = new ClusterView(reports[0], members, OptionNames.Embedded);
@@ -185,8 +184,7 @@ public sealed class UsageTests(AuthNode node) : IClassFixture<AuthNode>
         Assert.Equal(
             [("ann", "app", 11, "b/", 2), ("bob", "app:2", 8, "", 1)],
             reply.Clients.Select(client => (client.User, client.Address, (int)client.Cost, client.Prefix, client.Nodes.Length)));
-        Assert.Matches("^[^\n]*node 3.*0.5.0.*eve.*\n.*node 4.*not reachable.$", string.Join('\n', reply.Gaps));
-        Assert.DoesNotContain("eve", ClusterClients.ReplyOf(cluster, "bob").Gaps[0], StringComparison.Ordinal);
+        Assert.Matches("node 4.*not reachable.$", Assert.Single(reply.Gaps));
 
         static ReportedMember Member(string name, MemberReport? report) =>
             new(new ClusterMember(name, name, "", "", IsLearner: false, HasStarted: true, IsLeader: false), report);

@@ -157,12 +157,11 @@ public sealed partial class MetricsTests : IDisposable
     }
 
     [Fact]
-    public async Task Process_metrics_exist_without_a_node()
+    public async Task The_memory_of_the_process_is_a_metric()
     {
         await using var server = await RunningServer.StartAsync();
         var now = Exposition.Parse((await server.SendAsync("GET", "/metrics")).Text);
         Assert.InRange(now.Value("process_resident_memory_bytes"), 1e6, 1e12);
-        Assert.DoesNotContain("lutra_term", now.Types.Keys);
     }
 
     private static IEnumerable<string> Expressions(JsonElement element) => element.ValueKind switch

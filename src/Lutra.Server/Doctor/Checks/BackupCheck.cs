@@ -211,9 +211,10 @@ internal static class BackupCheck
             + "Mount the same directory on all nodes, or give them the same S3 endpoint.");
     }
 
-    /// <summary>The writer's report, which alone has gaps and verifications; otherwise the one with the most recent backup.</summary>
+    /// <summary>The writer's report, which alone has gaps and verifications; otherwise the leader's, or that with the newest backup.</summary>
     private static MemberReport? Best(ClusterView cluster) => cluster.Reports.Where(HasBackup).MinBy(node => (
-        node.BackupWriter != true, node.BackupSettingsDiffer == true, node.BackupRestorable != true, node.BackupAge));
+        node.BackupWriter != true, node.BackupSettingsDiffer == true, node.BackupWriter != true && node.Name != cluster.Own.Leader,
+        node.BackupRestorable != true, node.BackupAge));
 
     private static bool HasBackup(MemberReport node) => node.BackupId is not null;
 
