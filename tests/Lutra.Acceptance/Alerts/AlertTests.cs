@@ -68,7 +68,7 @@ public sealed class AlertTests
     [Fact]
     public async Task A_store_at_its_quota()
     {
-        await using var cluster = await RealCluster.StartAsync(1, [.. Small, "--quota=2MiB"]);
+        await using var cluster = await RealCluster.StartAsync(1, [.. Small, "--quota=2MiB", "--auto-compaction-retention=0"]);
         using var prometheus = Scrape(cluster);
         await prometheus.QuietAsync("LutraQuotaReached");
 
@@ -149,7 +149,8 @@ public sealed class AlertTests
     {
         using var disk = SmallDisk.Mount(megabytes: 80);
         var url = new Uri($"http://localhost:{LoopbackPorts.Next()}");
-        using var node = LutraProcess.Start(["serve", $"--addr={url.Authority}", $"--dir={disk.Path}", "--quota=56MiB", .. Small]);
+        using var node = LutraProcess.Start(
+            ["serve", $"--addr={url.Authority}", $"--dir={disk.Path}", "--quota=56MiB", "--auto-compaction-retention=0", .. Small]);
         await using var client = new LutraClient(new LutraClientOptions { Endpoints = [url], Timeout = TimeSpan.FromMinutes(1) });
         using var prometheus = new Prometheus(url.Authority);
         await prometheus.QuietAsync("LutraHistoryFillsDisk", "LutraHistoryFillsQuota");

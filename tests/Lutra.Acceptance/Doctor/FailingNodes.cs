@@ -130,7 +130,9 @@ internal static class FailingNodes
 
     public static async Task HistoryAsync()
     {
-        await using var cluster = await DoctorCluster.StartAsync(1);
+        await using var cluster = new DoctorCluster(1);
+        cluster.Start(1, "--auto-compaction-retention=0");
+        await cluster.HealthyAsync();
         await FailingRequests.OverwriteAsync(cluster.Client(1), count: 130, sizeBytes: 1_000_000);
         var finding = await cluster.FindsAsync("Old versions of keys take");
         Assert.StartsWith("Set --auto-compaction-retention", finding.Advice, StringComparison.Ordinal);

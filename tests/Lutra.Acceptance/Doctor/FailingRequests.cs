@@ -58,7 +58,7 @@ internal static class FailingRequests
 
     public static async Task QuotaAsync()
     {
-        await using var cluster = await DoctorCluster.StartAsync(3, "--quota=2MiB");
+        await using var cluster = await DoctorCluster.StartAsync(3, "--quota=2MiB", "--auto-compaction-retention=0");
         var refusal = await Assert.ThrowsAsync<LutraException>(() => OverwriteAsync(cluster.Client(1), count: 100, sizeBytes: 300_000));
         Assert.Equal(LutraError.NoSpace, refusal.Error);
         foreach (var node in cluster.Nodes)

@@ -62,6 +62,13 @@ internal sealed class BackedUpCluster
     public static LutraNodeOptions FrequentBases(LutraNodeOptions options) =>
         options with { Tuning = options.Tuning with { BackupLogCostMin = 400_000, BackupObjectBytes = 256 } };
 
+    /// <summary>The newest point of the live timeline, which must be named if several clusters have written.</summary>
+    public RestoreRequest Newest => new()
+    {
+        Timeline = RestorePlanner.Live([.. Destination.Reader.Timelines().Select(name => new Survey(Destination.Reader[name]))])
+            ?.Timeline.Name.ToString(),
+    };
+
     public static Replay Restore(SimulatedDestination from, RestoreRequest? request = null, Action<string>? warn = null) =>
         Replay.Run(RestorePlanner.Plan(from.Reader, request ?? new()), SimulatedDestination.Scratch(warn));
 
@@ -127,7 +134,7 @@ internal sealed class BackedUpCluster
 
     public void AssertRestoresAll()
     {
-        using var replay = Restore(Destination);
+        using var replay = Restore(Destination, Newest);
         Assert.Equal(Hash, HashOf(replay));
     }
 
@@ -137,7 +144,7 @@ internal sealed class BackedUpCluster
 
     private void RestoreInto(SimulatedNode node)
     {
-        var plan = RestorePlanner.Plan(Destination.Reader, new RestoreRequest());
+        var plan = RestorePlanner.Plan(Destination.Reader, Newest);
         using var replay = Replay.Run(plan, SimulatedDestination.Scratch());
         var files = node.Disk.Mount(Cluster.Scheduler.StartProcess("restore"));
         BackupRestore.MakeNode(replay, plan.Timeline.Name, files, new RestoreOptions { Label = node.Label }, Cluster.Scheduler.RandomFor($"restore of {node.Label}"), _ => { });

@@ -95,9 +95,9 @@ public sealed partial class DamagedBackupTests
 
         var part = live.Timeline.Name.Directory + Assert.Single(live.Bases).PartName(0);
         second.Destination.Objects[part] = [];
-        Assert.Matches($@"(?s)is corrupt.*these can be restored:\s+{earlier}: from .* to revision 4 ", second.Refusal());
+        Assert.Contains("is corrupt", second.Refusal(second.Newest), StringComparison.Ordinal);
         second.Destination.Objects.Remove(part);
-        Assert.Matches($@"(?s)is missing.*these can be restored:\s+{earlier}: from .* to revision 4 ", second.Refusal());
+        Assert.Matches($@"(?s)--timeline:\s+{earlier}: from .* to revision 4 .*nothing restorable", second.Refusal());
     }
 
     [Fact]

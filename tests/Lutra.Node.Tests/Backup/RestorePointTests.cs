@@ -113,6 +113,7 @@ public sealed class RestorePointTests
         second.Run(seconds: 2);
 
         second.AssertRestoresAll();
+        Assert.Contains("several clusters", second.Refusal(), StringComparison.Ordinal);
         Assert.Equal("1", second.Restored("a", new() { Revision = revision }));
     }
 
@@ -130,7 +131,8 @@ public sealed class RestorePointTests
         var second = new BackedUpCluster(from: first, seed: 2);
         var elected = second.Now.AddSeconds(-4);
         second.Count(4, 5);
-        Assert.Equal("3", second.Restored("n", new() { Time = elected }));
+        Assert.Equal("3", second.Restored("n", second.Newest with { Time = elected }));
+        Assert.Contains("several clusters", second.Refusal(new() { Time = elected }), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -51,8 +51,27 @@ public sealed class SalvageTests
 
         Assert.All(Enumerable.Range(0, Keys), key => Assert.Equal(ValueOf(key), cluster.Get(Only, $"k{key:00}")));
         cluster.MustPut(Only, "k01", "new");
+        Assert.False(Only.Loop!.Replica!.Keyspace.Auth.IsEnabled);
+    }
 
-        // That block may have had users, so nobody gets in until root has a password.
+    [Fact]
+    public void A_store_that_has_lost_its_users_admits_nobody_until_root_has_a_password()
+    {
+        var hash = ValueOf(1000)[..60];
+        Command[] commands =
+            [new AddUserCommand("root", hash, NoPassword: false), new GrantRoleCommand("root", "root"), new EnableAuthCommand()];
+        foreach (var command in commands)
+        {
+            Only.Requests.Write(command, null, _ => { });
+            cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
+        }
+
+        Flush(cluster);
+        Assert.True(Only.Loop!.Replica!.Keyspace.Auth.IsEnabled);
+        Damage(Only, "tables/", hash, isUnreadable: false);
+
+        Recover();
+
         var auth = Only.Loop!.Replica!.Keyspace.Auth;
         Assert.True(auth.IsEnabled);
         Assert.True(Assert.Single(auth.Users.Values) is { Name: "root", IsRoot: true, PasswordHash: "", NoPassword: false });

@@ -40,7 +40,7 @@ public sealed class SharingTests(AuthNode auth) : IClassFixture<AuthNode>
 
         var findings = await Poll.ValueAsync(
             () => GetAsync("reader", "/doctor"), text => text.Contains($"The prefix {prefix} uses", StringComparison.Ordinal));
-        Assert.Contains("quota_history", findings, StringComparison.Ordinal);
+        Assert.DoesNotContain("quota_history", findings, StringComparison.Ordinal);
         Assert.DoesNotContain(prefix, await GetAsync("nothing", "/doctor"), StringComparison.Ordinal);
         Assert.Contains(
             $"lutra_prefix_quota_bytes{{prefix=\"{prefix}\"}} 1000", await GetAsync("root", "/metrics"), StringComparison.Ordinal);

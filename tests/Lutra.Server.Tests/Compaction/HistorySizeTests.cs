@@ -75,7 +75,7 @@ public sealed class HistorySizeTests
     [Fact]
     public async Task Deleted_keys_without_values_are_reported_as_history()
     {
-        await using var node = await LutraNode.StartAsync(Limited with { HistoryRetention = null, HistoryRetentionBytes = 0 });
+        await using var node = await LutraNode.StartAsync(Limited with { HistoryRetention = TimeSpan.Zero, HistoryRetentionBytes = 0 });
         for (var round = 0; round < 30; round++)
         {
             await FillAsync(node, $"locks/{round}/", keys: 100, valueBytes: 0);

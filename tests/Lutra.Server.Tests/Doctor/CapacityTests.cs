@@ -14,7 +14,7 @@ public sealed class CapacityTests : IDisposable
     public async Task History_is_kept_and_reported_until_a_retention_frees_it()
     {
         var options = new LutraNodeOptions { MemtableBytes = 64 * 1024, Tuning = new() { HistoryWarningBytes = 200_000 } };
-        await using (var node = await StartAsync(options))
+        await using (var node = await StartAsync(options with { HistoryRetention = TimeSpan.Zero }))
         {
             for (var write = 0; write < 100; write++)
                 await node.PutExpiringAsync("key", Incompressible.Text(10_000), TimeSpan.FromDays(1));

@@ -19,6 +19,7 @@ public sealed partial class FindingCodeTests
     internal static IEnumerable<(string Code, string After)> Creations() =>
         from file in Directory.EnumerateFiles(Path.Combine(Repository.Root(), "src/Lutra.Server/Doctor/Checks"))
             .Append(Path.Combine(Repository.Root(), "src/Lutra.Cli/Commands/Status/SeparateClusters.cs"))
+            .Append(Path.Combine(Repository.Root(), "src/Lutra.Cli/Commands/Certificates/ServedCertificates.cs"))
         let source = File.ReadAllText(file)
         from found in Creation().Matches(source)
         select (found.Groups[1].Value, source[(found.Index + found.Length)..]);
