@@ -22,8 +22,9 @@ public sealed class SafeDefaultsTests
         foreach (var node in cluster.All)
         {
             await RestartAsync(cluster, node, Exposed(node));
-            await cluster.ReadyAsync(node);
-            await root.PutAsync("name", $"{node}");
+            await using var upgraded = cluster.Connect([cluster.Url(node)], TimeSpan.FromMinutes(2), new("root", "secret"));
+            await cluster.Process(node).UntilOutputAsync("is the leader");
+            await upgraded.PutAsync("name", $"{node}");
         }
 
         // The address of the test has no TLS, and stays on loopback.
