@@ -1,3 +1,6 @@
+using Lutra.Acceptance.Etcd;
+using Lutra.Acceptance.Etcd.Following;
+
 namespace Lutra.Acceptance.Upgrades;
 
 /// <summary>Clusters of the previous release meet the defaults that it did not have.</summary>
@@ -46,6 +49,36 @@ public sealed class SafeDefaultsTests
         cluster.Start(0, "--join", "--leader-priority=1");
         await Poll.UntilAsync(async () => await cluster.LeaderAsync() == 0);
 
+        await AssertKeepsHistoryAsync(cluster, first.Revision);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_history_of_an_etcd_is_kept_after_a_restore_and_after_a_takeover(bool isRestored)
+    {
+        await using var etcd = await RealEtcd.StartAsync();
+        var first = await etcd.Client.PutAsync("status", "first");
+        await using var lutra = new LutraStore(1, "--quota=4MiB");
+        if (isRestored)
+        {
+            await LutraProcess.SucceedAsync(
+                [.. LutraProcess.Program, "snapshot", "restore", await etcd.SaveAsync(), "--revision-jump=0", $"--dir={lutra.Folder}"]);
+        }
+        else
+        {
+            lutra.Start(0, $"--follow={etcd.Endpoints}");
+            await lutra.UntilPrintsAsync("^0 ", "follow", "takeover", "--yes");
+        }
+
+        await RestartAsync(lutra, 0, []);
+        await AssertKeepsHistoryAsync(lutra, first.Revision);
+    }
+
+    /// <summary>Overwrites a key at the first node, which must lead, until the quota of 4 MiB is full.</summary>
+    private static async Task AssertKeepsHistoryAsync(RealCluster cluster, Revision first)
+    {
+        await cluster.ReadyAsync(0);
         var (random, value) = (new Random(1), new byte[200_000]);
         var full = await Assert.ThrowsAsync<LutraException>(async () =>
         {
@@ -56,7 +89,7 @@ public sealed class SafeDefaultsTests
             }
         });
         Assert.Equal(LutraError.NoSpace, full.Error);
-        string[] read = ["get", "status", $"--at={first.Revision.Value}", $"--endpoints={cluster.Endpoints}", "--timeout=60"];
+        string[] read = ["get", "status", $"--at={first.Value}", $"--endpoints={cluster.Endpoints}", "--timeout=60"];
         Assert.Equal("first", await LutraProcess.LineAsync(read));
     }
 
