@@ -14,8 +14,8 @@ internal static class ServicePrefixes
 {
     /// <summary>The prefix of a cache or key ring. One that the application has given is used as it is.</summary>
     /// <inheritdoc cref="Qualify" path="/exception"/>
-    public static string PrefixOf(this IServiceProvider services, string? store, string given, string standard) =>
-        given == standard ? services.Qualify(store, standard) : given;
+    public static string PrefixOf(this IServiceProvider services, string? store, string? given, string standard) =>
+        given ?? services.Qualify(store, standard);
 
     /// <exception cref="InvalidOperationException">The store is a client that has not chosen its prefix.</exception>
     public static string Qualify(this IServiceProvider services, string? store, string name)

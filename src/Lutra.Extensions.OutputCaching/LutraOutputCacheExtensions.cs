@@ -11,18 +11,16 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Registers the output cache in a store.</summary>
 public static class LutraOutputCacheExtensions
 {
-    private const string PrefixDefault = "output-cache/";
-
     /// <summary>
     /// Adds output caching whose responses and evictions by tag all replicas share. Responses above 1 MiB are not cached.
     /// <see cref="OutputCacheOptions.SizeLimit"/> bounds its size in the store, history included, and in each replica's memory.
     /// </summary>
     /// <param name="store">The service key of the <see cref="ILutraClient"/>; null: the one without a key.</param>
-    /// <param name="prefix">Precedes all keys of the cache. The default is below the application's prefix.</param>
+    /// <param name="prefix">Precedes all keys of the cache. Null: "output-cache/" below the application's prefix.</param>
     /// <param name="storeTimeout">How long a request waits for the store before it does without the cache. Default: 2 seconds.</param>
     /// <exception cref="ArgumentOutOfRangeException">The timeout is not positive, or exceeds a day.</exception>
     public static IServiceCollection AddLutraOutputCache(
-        this IServiceCollection services, string? store = null, string prefix = PrefixDefault, TimeSpan? storeTimeout = null)
+        this IServiceCollection services, string? store = null, string? prefix = null, TimeSpan? storeTimeout = null)
     {
         var timeout = storeTimeout ?? TimeSpan.FromSeconds(2);
         if (timeout <= TimeSpan.Zero || timeout > TimeSpan.FromDays(1))
@@ -39,6 +37,6 @@ public static class LutraOutputCacheExtensions
             return new LutraOutputCacheStore(entries, limit, provider.GetRequiredService<RequestStarts>(), time);
         }));
 
-        string PrefixIn(IServiceProvider provider) => provider.PrefixOf(store, prefix, PrefixDefault);
+        string PrefixIn(IServiceProvider provider) => provider.PrefixOf(store, prefix, "output-cache/");
     }
 }

@@ -5,7 +5,8 @@ namespace Lutra;
 /// <summary>Where a cache keeps its entries.</summary>
 public sealed class LutraCacheOptions
 {
-    private const string PrefixDefault = "cache/";
+    // An instance of its own, unlike the same text when an application gives it. A binder also sets the value that it has found.
+    private static readonly string PrefixDefault = new("cache/");
 
     /// <summary>The service key of the <see cref="ILutraClient"/>; null: the one without a key.</summary>
     public string? Store { get; set; }
@@ -19,5 +20,6 @@ public sealed class LutraCacheOptions
     /// </summary>
     public Consistency Consistency { get; set; }
 
-    internal string PrefixIn(IServiceProvider services) => services.PrefixOf(Store, Prefix, PrefixDefault);
+    internal string PrefixIn(IServiceProvider services) =>
+        services.PrefixOf(Store, ReferenceEquals(Prefix, PrefixDefault) ? null : Prefix, PrefixDefault);
 }

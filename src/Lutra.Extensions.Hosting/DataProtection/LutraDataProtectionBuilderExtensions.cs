@@ -10,16 +10,14 @@ namespace Microsoft.AspNetCore.DataProtection;
 /// <summary>Keeps data protection keys in a store.</summary>
 public static class LutraDataProtectionBuilderExtensions
 {
-    private const string PrefixDefault = "data-protection/";
-
     /// <summary>
     /// Keeps the key ring in the store, so that all replicas can read each other's cookies and tokens. The keys are not encrypted unless
     /// one of the <c>ProtectKeysWith…</c> methods is called, too.
     /// </summary>
     /// <param name="store">The service key of the <see cref="ILutraClient"/>; null: the one without a key.</param>
-    /// <param name="prefix">Programs that share keys use the same. The default is below the application's prefix.</param>
+    /// <param name="prefix">Programs that share keys use the same. Null: "data-protection/" below the application's prefix.</param>
     public static IDataProtectionBuilder PersistKeysToLutra(
-        this IDataProtectionBuilder builder, string? store = null, string prefix = PrefixDefault)
+        this IDataProtectionBuilder builder, string? store = null, string? prefix = null)
     {
         var preload = new KeyRingPreload();
         builder.Services.AddSingleton<IHostedService>(preload).CheckAtStart(provider => PrefixIn(provider));
@@ -27,6 +25,6 @@ public static class LutraDataProtectionBuilderExtensions
             options.XmlRepository = new LutraXmlRepository(provider.GetStore(store), PrefixIn(provider), preload, options));
         return builder;
 
-        string PrefixIn(IServiceProvider provider) => provider.PrefixOf(store, prefix, PrefixDefault);
+        string PrefixIn(IServiceProvider provider) => provider.PrefixOf(store, prefix, "data-protection/");
     }
 }

@@ -42,11 +42,14 @@ public sealed class ApplicationPrefixTests(RunningStore own) : IClassFixture<Run
     }
 
     [Fact]
-    public async Task The_empty_prefix_keeps_the_keys_and_a_wrapped_client_keeps_its_prefix()
+    public async Task An_empty_or_given_prefix_keeps_the_keys_and_a_wrapped_client_keeps_its_prefix()
     {
         using var deployed = Build("", Services[0]);
         await deployed.Services.GetRequiredService<IDistributedCache>().SetStringAsync("kept", "1");
         Assert.True(await own.Node.ExistsAsync("cache/kept"));
+
+        using var named = Build("other/", services => services.AddLutraCache(options => options.Prefix = "cache/"));
+        Assert.Equal("1", await named.Services.GetRequiredService<IDistributedCache>().GetStringAsync("kept"));
 
         using var wrapped = Build("wrapped", Services[0], services => services.AddSingleton<ILutraClient>(new OlderClient(own.Node)));
         await wrapped.Services.GetRequiredService<IDistributedCache>().SetStringAsync("kept", "1");

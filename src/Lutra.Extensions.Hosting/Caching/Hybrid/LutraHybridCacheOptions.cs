@@ -8,7 +8,9 @@ namespace Lutra;
 /// <summary>Where a <see cref="HybridCache"/> keeps its entries, and how long it trusts its memory.</summary>
 public sealed class LutraHybridCacheOptions
 {
-    private const string PrefixDefault = "hybrid-cache/";
+    // An instance of its own, unlike the same text when an application gives it. A binder also sets the value that it has found.
+    private static readonly string PrefixDefault = new("hybrid-cache/");
+
     private const long DefaultBytes = 100L << 20;
     private const long DefaultStoreBytesMax = 1L << 30;
 
@@ -54,7 +56,8 @@ public sealed class LutraHybridCacheOptions
 
     internal long? OwnLocalCacheBytes { get; set; }
 
-    internal string PrefixIn(IServiceProvider services) => services.PrefixOf(Store, Prefix, PrefixDefault);
+    internal string PrefixIn(IServiceProvider services) =>
+        services.PrefixOf(Store, ReferenceEquals(Prefix, PrefixDefault) ? null : Prefix, PrefixDefault);
 
     internal long StoreLimitOf(long? safeShare) => StoreBytes ?? Math.Min(safeShare ?? DefaultBytes, DefaultStoreBytesMax);
 }
