@@ -18,7 +18,7 @@ internal static class JsonLossCheck
     {
         JsonMembers.RefuseDerived(contract);
         FieldInfo[] doubtful = [.. JsonMembers.UnrestoredFields(contract).Where(field => !IsLazy(field.FieldType))];
-        if (doubtful.Length > 0)
+        if (doubtful.Length > 0 || contract.Properties.Any(property => JsonMembers.HasTrimmedField(property, contract)))
             contract.OnSerializing += value => Compare(value, reading.GetTypeInfo(contract.Type), doubtful);
 
         // Nothing is lost with a computed property, whatever it returns.
@@ -31,7 +31,7 @@ internal static class JsonLossCheck
     private static void Compare(object value, JsonTypeInfo contract, FieldInfo[] doubtful)
     {
         var copy = CopyOf(value, contract);
-        if (Array.Find(doubtful, field => copy is null || !AreAlike(field.GetValue(value), field.GetValue(copy), DepthMax)) is { } lost)
+        if (Array.Find(doubtful, field => copy is null || !AreAlike(field.GetValue(value), field.GetValue(copy))) is { } lost)
         {
             throw new JsonException(
                 $"{contract.Type.Name}.{JsonMembers.NameOf(lost.Name)} would be lost, because JSON does not restore it. "
@@ -55,7 +55,7 @@ internal static class JsonLossCheck
         }
     }
 
-    private static bool AreAlike(object? left, object? right, int depth)
+    public static bool AreAlike(object? left, object? right, int depth = DepthMax)
     {
         if (Equals(left, right) || depth == 0 || left is Delegate)
             return true;
@@ -65,7 +65,7 @@ internal static class JsonLossCheck
             return lefts.Count == rights.Count && lefts.Zip(rights).All(pair => AreAlike(pair.First, pair.Second, depth - 1));
         }
 
-        return left is not (null or IConvertible) && left.GetType() == right?.GetType()
+        return left is not (null or IConvertible or ISpanFormattable) && left.GetType() == right?.GetType()
             && JsonMembers.FieldsOf(left.GetType()).All(field => AreAlike(field.GetValue(left), field.GetValue(right), depth - 1));
     }
 }

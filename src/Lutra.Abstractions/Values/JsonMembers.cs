@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -33,6 +34,11 @@ internal static class JsonMembers
 
     public static IEnumerable<FieldInfo> FieldsOf(Type? type) =>
         type is null ? [] : type.GetFields(Declared).Concat(FieldsOf(type.BaseType));
+
+    /// <summary>Whether a property is an automatic one with only a getter, whose field a native program cannot see.</summary>
+    public static bool HasTrimmedField(JsonPropertyInfo property, JsonTypeInfo contract) =>
+        property is { AssociatedParameter: null, AttributeProvider: PropertyInfo { SetMethod: null, GetMethod: { } getter } }
+        && getter.IsDefined(typeof(CompilerGeneratedAttribute)) && !FieldsOf(contract.Type).Any(field => IsSame(field, property));
 
     public static bool IsOfRuntime(FieldInfo field) => field.DeclaringType!.Namespace?.Split('.')[0] == nameof(System);
 

@@ -27,7 +27,7 @@ internal static class JsonRestoring
         {
             if (property is { Get: not null, IsExtensionData: false, AttributeProvider: MemberInfo member }
                 && !JsonMembers.IsRestored(property, contract) && !JsonMembers.IsIgnored(member))
-                property.Set = SetterOf(property, member);
+                property.Set = SetterOf(property, member) ?? RefusalOf(property, contract);
         }
     }
 
@@ -39,6 +39,17 @@ internal static class JsonRestoring
         var field = JsonMembers.FieldsOf(member.DeclaringType).FirstOrDefault(field =>
             JsonMembers.IsSame(field, property) && field.FieldType == property.PropertyType && !JsonMembers.IsIgnored(field));
         return field is null ? null : field.SetValue;
+    }
+
+    private static Action<object, object?>? RefusalOf(JsonPropertyInfo property, JsonTypeInfo contract)
+    {
+        return JsonMembers.HasTrimmedField(property, contract) ? Refuse : null;
+
+        void Refuse(object owner, object? read)
+        {
+            if (!JsonLossCheck.AreAlike(property.Get!(owner), read))
+                throw new JsonException($"{contract.Type.Name}.{property.Name} would be lost. In a native program, it needs a setter.");
+        }
     }
 
     // JSON writes a stack from the top, and pushes the elements in that order.
