@@ -37,7 +37,7 @@ public sealed class CompactTableTests
     public void A_long_command_continues_with_a_backslash()
     {
         var finding = new Finding(
-            FindingLevel.Warning, "Node 4 has not started.", "Start it:",
+            "not_started", "4", FindingLevel.Warning, "Node 4 has not started.", "Start it:",
             "lutra serve --id=4 --addr=localhost:8004 --join --peers=localhost:8001,localhost:8002");
         Assert.Equal(
             ["          $ lutra serve --id=4 --addr=localhost:8004 --join \\", "            --peers=localhost:8001,localhost:8002"],

@@ -14,7 +14,7 @@ public sealed class OptionTableTests
     [Fact]
     public void Every_property_exists()
     {
-        Type[] types = [.. typeof(LutraNodeOptions).Assembly.ExportedTypes, .. typeof(LutraServer).Assembly.ExportedTypes];
+        Type[] types = [.. typeof(LutraNodeOptions).Assembly.GetTypes(), .. typeof(LutraServer).Assembly.ExportedTypes];
         Assert.All(rows.Select(option => option.Property).OfType<string>(), property =>
         {
             var path = property.Split('=')[0].Split('.');
@@ -115,7 +115,9 @@ public sealed class OptionTableTests
     private static IReadOnlyList<string> ErrorsOfLibrary(OptionInfo option, int value)
     {
         var options = new LutraNodeOptions();
-        typeof(LutraNodeOptions).GetProperty(option.Property!)!.SetValue(options, value);
+        var property = typeof(LutraNodeOptions).GetProperty(option.Property!)!;
+        var unit = option == OptionTable.AuthTokenTtl ? TimeSpan.FromSeconds(1) : TimeSpan.FromMilliseconds(1);
+        property.SetValue(options, property.PropertyType == typeof(TimeSpan) ? unit * value : value);
         return options.Errors();
     }
 }

@@ -11,7 +11,8 @@ public sealed class TopViewTests
         {
           "headline": "Node 1 is the leader", "detail": "2 of 3 voters answer. If another one fails, writes stop.",
           "facts": [{ "name": "Disk", "text": "5 GiB of 10 GiB are free." }],
-          "findings": [{ "level": "problem", "text": "Node 3 does not answer.", "advice": "Start it again:", "command": "lutra serve \u001b[31m" }],
+          "findings": [{ "code": "unreachable", "level": "problem", "text": "Node 3 does not answer.",
+            "advice": "Start it again:", "command": "lutra serve \u001b[31m" }],
           "members": [
             { "id": "a", "name": "1", "client_address": "localhost:2379", "has_started": true, "report": { "role": "leader", "term": 7, "disk_free": 5368709120,
               "disk_total": 10737418240, "samples": { "writes": [1, 1200] }, "peers": [{ "id": "c", "name": "3", "connected": false, "lag": 12000 }] } },

@@ -63,8 +63,7 @@ internal sealed class GatewayTarget : FuzzTarget
         if (!EtcdGateway.Serves(target))
             return;
         var answer = gateway.HandleAsync(http, target);
-        Require(answer.IsCompleted, "the request has no end");
-        answer.GetAwaiter().GetResult();
+        Require(answer.Wait(TimeSpan.FromMinutes(1)), "the request has no end");
         CompletingResponse.Complete(http);
         if (failures.Take() is { } failure)
             throw new InvalidDataException("The request failed in a way that nobody foresaw.", failure);

@@ -36,6 +36,9 @@ public sealed partial class DocumentTests
     public async Task Every_route_accepts_its_methods_and_refuses_others_with_Allow()
     {
         await using var server = await RunningServer.StartAsync();
+
+        // Otherwise a watch would never end.
+        await server.Store.StopAsync();
         foreach (var route in RestRoutes.Table.Paths)
         {
             var target = Parameter().Replace(route.Template, "7");
