@@ -56,7 +56,7 @@ internal sealed record FollowSettings(
     {
         try
         {
-            var login = TextInput.Decode(Reread(UserFile), UserFile).TrimEnd('\r', '\n');
+            var login = TextInput.Decode(Reread(UserFile), UserFile ?? "").TrimEnd('\r', '\n');
             return ClientCredentials.Parse(login) is ([_, ..] name, { } password) ? new(name, password) : User;
         }
         catch (LutraException)
