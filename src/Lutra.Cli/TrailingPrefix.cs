@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Lutra.Cli.Input;
 
 namespace Lutra.Cli;
 

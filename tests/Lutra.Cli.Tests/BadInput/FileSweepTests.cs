@@ -68,7 +68,7 @@ public sealed class FileSweepTests : IAsyncLifetime
         {
             var run = await MustRefuseAsync(name, "import", Path.Combine(folder, name), "--endpoints", $"localhost:{server!.Address.Port}");
             if (File.Exists(Path.Combine(folder, name)))
-                Assert.Contains(name == "binary" ? "zero bytes" : "ine", run.Errors, StringComparison.Ordinal);
+                Assert.Contains(name is "binary" or "huge" ? "zero bytes" : "ine", run.Errors, StringComparison.Ordinal);
             Assert.Equal(2, (await node!.StatusAsync()).Revision.Value);
         }
     }

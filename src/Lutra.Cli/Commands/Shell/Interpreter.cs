@@ -1,5 +1,6 @@
 using Lutra.Cli.Client;
 using Lutra.Cli.Commands.Shell.Verbs;
+using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Client;
 

@@ -1,8 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using Lutra.Cli.Input;
 
-namespace Lutra.Cli;
+namespace Lutra.Cli.Input;
 
 /// <summary>
 /// Finds mistyped options. The parser takes an unknown word with a leading dash for a key or value. Words after <c>--</c>, a single
