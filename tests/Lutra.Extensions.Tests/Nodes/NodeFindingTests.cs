@@ -50,15 +50,16 @@ public sealed class NodeFindingTests : IDisposable
     }
 
     [Fact]
-    public async Task An_empty_start_over_a_backup_degrades_until_it_is_acknowledged()
+    public async Task A_node_without_data_waits_beside_its_backup_and_says_why()
     {
         using (var lost = await StartAsync("lost", address: null))
             await BackedUpAsync(lost);
 
         using var host = await StartAsync("empty", address: null);
-        await DegradedAsync(host, "acknowledge it with AcknowledgeBackupDamageAsync");
-        Assert.Equal(1, await host.Services.GetRequiredService<LutraNode>().AcknowledgeBackupDamageAsync());
-        await Poll.UntilAsync(async () => (await HealthAsync(host)).Status == HealthStatus.Healthy);
+        var node = host.Services.GetRequiredService<LutraNode>();
+        await Poll.UntilAsync(
+            async () => (await node.StatusAsync()).Waiting.Any(line => line.Contains("CreateCluster=true", StringComparison.Ordinal)));
+        Assert.Null(node.Standing);
     }
 
     [Fact]
