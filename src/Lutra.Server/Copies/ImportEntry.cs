@@ -106,6 +106,8 @@ internal sealed class ImportEntry(long line, bool isEtcd)
     {
         if (key is null)
             throw new FormatException("it has no \"key\"");
+        if (key.Length == 0)
+            throw new FormatException("its key is empty");
         if (value is null && !IsEtcd)
             throw new FormatException("it has no \"value\"");
         var put = new PutOperation(
