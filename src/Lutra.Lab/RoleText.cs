@@ -1,6 +1,5 @@
 using Lutra.Lab.World;
 using Lutra.Raft;
-using Lutra.Raft.Roles;
 
 namespace Lutra.Lab;
 

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Lutra.Abstractions.Values;
 using Lutra.Client;
 using Lutra.Tls;
 

@@ -49,22 +49,22 @@ internal sealed record LogLine(
         json.WriteStartObject();
 
         // Collectors look for this field, and not for LogLevel.
-        json.WriteString("level", LevelName.Json);
+        json.WriteString("level"u8, LevelName.Json);
         if (hasEtcdFields)
         {
-            json.WriteString("ts", Timestamp);
-            json.WriteString("caller", Source);
-            json.WriteString("msg", Message);
+            json.WriteString("ts"u8, Timestamp);
+            json.WriteString("caller"u8, Source);
+            json.WriteString("msg"u8, Message);
         }
 
-        json.WriteString("Timestamp", Timestamp);
-        json.WriteNumber("EventId", Id);
-        json.WriteString("LogLevel", Level.ToString());
-        json.WriteString("Category", Source);
-        json.WriteString("Message", Message);
+        json.WriteString("Timestamp"u8, Timestamp);
+        json.WriteNumber("EventId"u8, Id);
+        json.WriteString("LogLevel"u8, Level.ToString());
+        json.WriteString("Category"u8, Source);
+        json.WriteString("Message"u8, Message);
         if (Failure is not null)
-            json.WriteString("Exception", Failure.ToString());
-        json.WriteStartObject("State");
+            json.WriteString("Exception"u8, Failure.ToString());
+        json.WriteStartObject("State"u8);
         foreach (var (name, value) in (State ?? []).DistinctBy(field => field.Key))
             WriteField(json, name, value);
         json.WriteEndObject();

@@ -1,7 +1,6 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Lutra.Raft;
-using Lutra.Raft.Coverage;
 using Xunit.v3;
 
 namespace Lutra.Testing;

@@ -92,7 +92,7 @@ internal sealed class PeerAcceptor(
         }
     }
 
-    private bool Upgrade(PeerStream stream)
+    private static bool Upgrade(PeerStream stream)
     {
         // A peer sends nothing after its request until it has the response.
         if (UpgradeHandshake.ReadHead(stream) is not ({ } head, []))
