@@ -53,9 +53,13 @@ public sealed class JournalPriorityTests : IDisposable
         Assert.DoesNotMatch("(?m)^<", File.ReadAllText(file) + run.StandardError);
     }
 
-    // The password causes a warning.
+    // The variable causes a warning of "serve".
     private LutraProcess Start(string journal, params string[] arguments) => folder.Add(LutraProcess.Under(
-        ["env", "ETCD_LISTEN_CLIENT_URLS=a", "sh", "-c", $"export JOURNAL_STREAM={journal}; exec \"$@\"", "sh"], arguments));
+        [
+            "env", arguments[0] == "serve" ? "ETCD_LISTEN_CLIENT_URLS=unused" : "UNUSED=",
+            "sh", "-c", $"export JOURNAL_STREAM={journal}; exec \"$@\"", "sh",
+        ],
+        arguments));
 
     private async Task<LutraProcess> RunAsync(string journal, params string[] arguments)
     {

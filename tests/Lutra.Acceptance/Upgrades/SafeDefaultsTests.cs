@@ -11,7 +11,14 @@ public sealed class SafeDefaultsTests
     [Fact]
     public async Task An_open_cluster_stops_the_upgrade_at_its_first_node_until_it_has_users()
     {
-        await using var cluster = await RealCluster.StartAsync(3, await OldRelease.ProgramAsync(), $"--peer-secret={Secret}");
+        await using var cluster = new RealCluster(new ClusterOptions(3) { Host = "127.0.0.1" })
+        {
+            Program = await OldRelease.ProgramAsync(),
+            More = ["--auto-tls", $"--peer-secret={Secret}"],
+            Tls = new() { SkipVerification = true },
+        };
+        cluster.StartAll();
+        await cluster.ReadyAsync();
         await cluster.Client.PutAsync("name", "otter");
         cluster.Program = LutraProcess.Program;
         await RestartAsync(cluster, 0, Exposed(0));
@@ -30,11 +37,7 @@ public sealed class SafeDefaultsTests
             await upgraded.PutAsync("name", $"{node}");
         }
 
-        // The address of the test has no TLS, and stays on loopback.
-        string[] Exposed(int node) =>
-        [
-            "--auto-tls", $"--listen=0.0.0.0:{cluster.SecondAddress(node).Split(':')[^1]}", $"--listen-more=http://{cluster.Address(node)}",
-        ];
+        string[] Exposed(int node) => [$"--listen=0.0.0.0:{cluster.Url(node).Port}"];
     }
 
     [Fact]

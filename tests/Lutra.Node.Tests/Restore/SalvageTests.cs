@@ -57,7 +57,7 @@ public sealed class SalvageTests
     [Fact]
     public void A_store_that_has_lost_its_users_admits_nobody_until_root_has_a_password()
     {
-        var hash = ValueOf(1000)[..60];
+        const string hash = "$2a$04$Zq8vKx1LmT0pWc7RbN3yHeUu5Gd9JfA2sXo6IiCkVtB4nMlYrEwPa";
         Command[] commands =
             [new AddUserCommand("root", hash, NoPassword: false), new GrantRoleCommand("root", "root"), new EnableAuthCommand()];
         foreach (var command in commands)
@@ -66,7 +66,8 @@ public sealed class SalvageTests
             cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
         }
 
-        Flush(cluster);
+        // Until the log no longer has these commands.
+        Fill(cluster);
         Assert.True(Only.Loop!.Replica!.Keyspace.Auth.IsEnabled);
         Damage(Only, "tables/", hash, isUnreadable: false);
 
