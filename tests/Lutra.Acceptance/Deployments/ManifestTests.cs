@@ -17,6 +17,6 @@ public sealed class ManifestTests : KubernetesTest
             await load.CheckAsync(replicas);
         }
 
-        Assert.Equal(6, (await Cluster.FirstPod.TryExecAsync("env", "-u", "LUTRA_USER", "lutra", "keys")).ExitCode);
+        Assert.Equal(6, (await Cluster.FirstPod.TryExecAsync("lutra", "keys", "--user=root:wrong", "--timeout=60")).ExitCode);
     }
 }
