@@ -116,10 +116,13 @@ public static partial class UpdateExtensions
     public static ValueTask<T?> UpdateJsonAsync<T>(
         this ILutraClient client, string key, Func<T?, Task<T?>> update, JsonTypeInfo<T> type,
         CancellationToken cancellationToken = default)
-        where T : class =>
-        RunAsync<T>(
-            client, KeyOf(key), found => new(update(found?.Json(type))), (found, value) => LosslessJson.Update(found?.Value, value, type),
-            cancellationToken);
+        where T : class
+    {
+        UnknownMembers? unknown = null;
+        return RunAsync<T>(
+            client, KeyOf(key), found => new(update(LosslessJson.Read(found, type, out unknown))),
+            (_, value) => LosslessJson.Update(unknown, value, type), cancellationToken);
+    }
 
     /// <inheritdoc cref="UpdateAsync(ILutraClient, string, Func{string, string}, CancellationToken)"/>
     [OverloadResolutionPriority(-1)]

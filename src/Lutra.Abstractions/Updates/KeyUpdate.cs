@@ -15,7 +15,7 @@ public sealed class KeyUpdate
 {
     private readonly TimeSpan? timeToLive;
     private Dictionary<string, UpdatedValue>? values;
-    private HashSet<(string Key, Type Type)>? readAsJson;
+    private Dictionary<(string Key, Type Type), (ReadOnlyMemory<byte> Bytes, UnknownMembers? Unknown)>? readAsJson;
 
     internal KeyUpdate(Dictionary<string, UpdatedValue> values, TimeSpan? timeToLive)
     {
@@ -40,7 +40,7 @@ public sealed class KeyUpdate
         if (ValueOf(key).Bytes is not { } bytes)
             return default;
         var value = LosslessJson.Read(Encoding.UTF8.GetBytes(key), bytes.Span, type);
-        (readAsJson ??= []).Add((key, typeof(T)));
+        (readAsJson ??= [])[(key, typeof(T))] = (bytes, LosslessJson.UnknownOf(bytes, value, type));
         return value;
     }
 
@@ -58,8 +58,17 @@ public sealed class KeyUpdate
     /// Writes a value as JSON. If the function has read it as the same type, it keeps the members that this type lacks. An existing key
     /// keeps its lease, and so its expiry.
     /// </summary>
-    public void PutJson<T>(string key, T value, JsonTypeInfo<T> type) =>
-        Write(key, LosslessJson.Update(readAsJson?.Contains((key, typeof(T))) == true ? ValueOf(key).Bytes : null, value, type));
+    public void PutJson<T>(string key, T value, JsonTypeInfo<T> type)
+    {
+        UnknownMembers? unknown = null;
+        if (ValueOf(key).Bytes is { } bytes && readAsJson?.TryGetValue((key, typeof(T)), out var read) == true)
+        {
+            // The function may have written the key since it read it.
+            unknown = read.Bytes.Equals(bytes) ? read.Unknown : LosslessJson.UnknownOf(bytes, GetJson(key, type), type);
+        }
+
+        Write(key, LosslessJson.Update(unknown, value, type));
+    }
 
     /// <inheritdoc cref="PutJson{T}(string, T, JsonTypeInfo{T})"/>
     [RequiresUnreferencedCode(JsonExtensions.NeedsReflection), RequiresDynamicCode(JsonExtensions.NeedsReflection)]

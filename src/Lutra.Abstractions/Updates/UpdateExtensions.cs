@@ -36,10 +36,13 @@ public static partial class UpdateExtensions
     /// <inheritdoc cref="UpdateAsync(ILutraClient, string, Func{string, string}, CancellationToken)"/>
     public static ValueTask<T?> UpdateJsonAsync<T>(
         this ILutraClient client, string key, Func<T?, T?> update, JsonTypeInfo<T> type, CancellationToken cancellationToken = default)
-        where T : class =>
-        RunAsync<T>(
-            client, KeyOf(key), found => new(update(found?.Json(type))), (found, value) => LosslessJson.Update(found?.Value, value, type),
-            cancellationToken);
+        where T : class
+    {
+        UnknownMembers? unknown = null;
+        return RunAsync<T>(
+            client, KeyOf(key), found => new(update(LosslessJson.Read(found, type, out unknown))),
+            (_, value) => LosslessJson.Update(unknown, value, type), cancellationToken);
+    }
 
     private static ValueTask<string?> UpdateTextAsync(
         ILutraClient client, string key, Func<string?, string?> update, TimeSpan? timeToLive, CancellationToken cancellationToken) =>

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Text.Json.Nodes;
-using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Lutra.Abstractions.Values;
@@ -14,36 +13,20 @@ namespace Lutra.Abstractions.Values;
 [RequiresUnreferencedCode(JsonExtensions.NeedsReflection), RequiresDynamicCode(JsonExtensions.NeedsReflection)]
 internal static class GetOnlyCollections
 {
-    private const BindingFlags Fields = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+    /// <summary>Replaces the elements of a collection, and returns the earlier ones; null if that collection cannot take them.</summary>
+    public delegate object? Filler(object? target, object read);
 
-    public static void AddSetters(JsonTypeInfo type)
+    /// <returns>Null unless the field is a mutable collection of the property's elements.</returns>
+    public static Filler? FillerOf(FieldInfo field, JsonPropertyInfo property) =>
+        ElementOf(property.PropertyType) is { } element && ElementOf(field.FieldType) == element && IsMutable(field.FieldType, element)
+            ? typeof(GetOnlyCollections).GetMethod(nameof(Fill))!.MakeGenericMethod(element).CreateDelegate<Filler>()
+            : null;
+
+    public static object? Fill<T>(object? target, object read)
     {
-        foreach (var property in type.Properties)
-        {
-            if (property is not { Get: { } get, Set: null, IsExtensionData: false, AttributeProvider: MemberInfo member }
-                || (property.ObjectCreationHandling ?? type.PreferredPropertyObjectCreationHandling) == JsonObjectCreationHandling.Populate
-                || JsonMembers.IsIgnored(member) || ElementOf(property.PropertyType) is not { } element)
-                continue;
-
-            // A computed property may return a part of something else, so the collection must be in a field that is not another property's.
-            var fields = Array.FindAll(member.DeclaringType!.GetFields(Fields), field =>
-                ElementOf(field.FieldType) == element && IsMutable(field.FieldType, element)
-                && field.FieldType.IsAssignableTo(property.PropertyType)
-                && (field.Name == $"<{member.Name}>k__BackingField" || !field.Name.EndsWith("k__BackingField", StringComparison.Ordinal)));
-            if (fields.Length == 0)
-                continue;
-            var fill = typeof(GetOnlyCollections).GetMethod(nameof(Fill))!.MakeGenericMethod(element)
-                .CreateDelegate<Action<object, object>>();
-            property.Set = (owner, read) =>
-            {
-                if (read is not null && get(owner) is { } target && Array.Exists(fields, field => field.GetValue(owner) == target))
-                    fill(target, read);
-            };
-        }
-    }
-
-    public static void Fill<T>(object target, object read)
-    {
+        if (target is null)
+            return null;
+        List<T> earlier = [.. (IEnumerable<T>)target];
         List<T> elements = [.. (IEnumerable<T>)read];
         if (target is Stack<T> or ConcurrentStack<T>)
             elements.Reverse();
@@ -56,7 +39,6 @@ internal static class GetOnlyCollections
             ICollection<T> { IsReadOnly: false } collection => (collection.Clear, collection.Add),
             Queue<T> queue => (queue.Clear, queue.Enqueue),
             ConcurrentQueue<T> queue => (queue.Clear, queue.Enqueue),
-
             Stack<T> stack => (stack.Clear, stack.Push),
             ConcurrentStack<T> stack => (stack.Clear, stack.Push),
             _ => null,
@@ -65,11 +47,13 @@ internal static class GetOnlyCollections
         {
             clear();
             elements.ForEach(add);
+            return earlier;
         }
-        else if (target is T[] array && array.Length == elements.Count)
-        {
-            elements.CopyTo(array);
-        }
+
+        if (target is not T[] array || array.Length != elements.Count)
+            return null;
+        elements.CopyTo(array);
+        return earlier;
     }
 
     private static bool IsMutable(Type type, Type element) => type.IsInterface || type.IsArray

@@ -74,7 +74,11 @@ public static class JsonValueTypeExtensions
         await client.UpdateAsync(Encoding.UTF8.GetBytes(key), Update, cancellationToken).ConfigureAwait(false);
         return value;
 
-        byte[] Update(KeyValue? found) => LosslessJson.Update(found?.Value, value = update(found?.Json(type) ?? default), type);
+        byte[] Update(KeyValue? found)
+        {
+            value = update(LosslessJson.Read(found, type, out var unknown));
+            return LosslessJson.Update(unknown, value, type);
+        }
     }
 
     /// <inheritdoc cref="UpdateJsonAsync{T}(ILutraClient, string, Func{T, T}, JsonTypeInfo{T}, CancellationToken)"/>

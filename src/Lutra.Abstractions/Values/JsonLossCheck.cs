@@ -6,8 +6,8 @@ using System.Text.Json.Serialization.Metadata;
 namespace Lutra.Abstractions.Values;
 
 /// <summary>
-/// Makes a contract throw while it writes an object that would not come back. A field that JSON does not restore by name may still be
-/// computed, or be set by a property of another name, so the object is compared with a copy that has been through JSON.
+/// Makes a contract throw while it writes an object that would not come back. A field's name does not tell whether JSON restores it, so
+/// an object with other fields than automatic ones is compared with a copy that has been through JSON.
 /// </summary>
 internal static class JsonLossCheck
 {
@@ -17,9 +17,19 @@ internal static class JsonLossCheck
     public static void Modify(JsonTypeInfo contract, JsonSerializerOptions reading)
     {
         JsonMembers.RefuseDerived(contract);
-        FieldInfo[] doubtful = [.. JsonMembers.UnrestoredFields(contract).Where(field => !IsLazy(field.FieldType))];
-        if (doubtful.Length > 0 || contract.Properties.Any(property => JsonMembers.HasTrimmedField(property, contract)))
-            contract.OnSerializing += value => Compare(value, reading.GetTypeInfo(contract.Type), doubtful);
+        Doubt[] doubts =
+        [
+            .. JsonMembers.UnrestoredFields(contract).Where(field => !IsLazy(field.FieldType)).Select(field => new Doubt(field, null)),
+            .. from property in contract.Properties
+               where JsonMembers.IsRestored(property, contract)
+               from field in JsonMembers.FieldsOf(contract.Type)
+               where JsonMembers.IsSame(field, property) && !JsonMembers.IsAutomatic(field, property) && !JsonMembers.IsOfRuntime(field)
+                   && !JsonMembers.IsIgnored(field) && !IsLazy(field.FieldType)
+               select new Doubt(field, property),
+        ];
+        if (doubts.Length > 0 || MayLackConstructor(contract)
+            || contract.Properties.Any(each => JsonMembers.HasTrimmedField(each, contract)))
+            contract.OnSerializing += value => Compare(value, reading.GetTypeInfo(contract.Type), doubts);
 
         // Nothing is lost with a computed property, whatever it returns.
         foreach (var property in contract.Properties.Where(each => !JsonMembers.IsRestored(each, contract) && !each.IsExtensionData))
@@ -28,10 +38,14 @@ internal static class JsonLossCheck
 
     private static bool IsLazy(Type type) => type.IsGenericType && type.GetGenericTypeDefinition() == typeof(Lazy<>);
 
-    private static void Compare(object value, JsonTypeInfo contract, FieldInfo[] doubtful)
+    private static bool MayLackConstructor(JsonTypeInfo contract) => contract is { Kind: JsonTypeInfoKind.Object, CreateObject: null }
+        && (contract.ConstructorAttributeProvider as ConstructorInfo)?.GetParameters().Length
+        != contract.Properties.Count(property => property.AssociatedParameter is { IsMemberInitializer: false });
+
+    private static void Compare(object value, JsonTypeInfo contract, Doubt[] doubts)
     {
         var copy = CopyOf(value, contract);
-        if (Array.Find(doubtful, field => copy is null || !AreAlike(field.GetValue(value), field.GetValue(copy))) is { } lost)
+        if (Array.Find(doubts, doubt => doubt.IsLost(value, copy))?.Field is { } lost)
         {
             throw new JsonException(
                 $"{contract.Type.Name}.{JsonMembers.NameOf(lost.Name)} would be lost, because JSON does not restore it. "
@@ -39,7 +53,7 @@ internal static class JsonLossCheck
         }
     }
 
-    private static object? CopyOf(object value, JsonTypeInfo contract)
+    private static object CopyOf(object value, JsonTypeInfo contract)
     {
         var json = JsonSerializer.SerializeToUtf8Bytes(value, contract);
         try
@@ -47,11 +61,13 @@ internal static class JsonLossCheck
             // Writing the copy too fills the fields in which its getters keep their results.
             var copy = JsonSerializer.Deserialize(json, contract);
             JsonSerializer.Serialize(Stream.Null, copy, contract);
-            return copy;
+            return copy!;
         }
         catch (Exception unreadable) when (unreadable is NotSupportedException or InvalidOperationException)
         {
-            return null;
+            throw new JsonException(
+                $"JSON cannot create a {contract.Type.Name} from what it writes. It may need a [JsonConstructor]. {unreadable.Message}",
+                unreadable);
         }
     }
 
@@ -67,5 +83,15 @@ internal static class JsonLossCheck
 
         return left is not (null or IConvertible or ISpanFormattable) && left.GetType() == right?.GetType()
             && JsonMembers.FieldsOf(left.GetType()).All(field => AreAlike(field.GetValue(left), field.GetValue(right), depth - 1));
+    }
+
+    /// <param name="Property">The restored property that has the field's name, if any.</param>
+    private sealed record Doubt(FieldInfo Field, JsonPropertyInfo? Property)
+    {
+        // What a property shows is checked as that property's value, where ignored members are no loss.
+        public bool IsLost(object value, object copy) =>
+            !(IsShownBy(value) && IsShownBy(copy)) && !AreAlike(Field.GetValue(value), Field.GetValue(copy));
+
+        private bool IsShownBy(object owner) => Property is not null && RestoredField.IsShown(Field, Property, owner);
     }
 }

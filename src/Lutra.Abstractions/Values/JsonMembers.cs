@@ -40,6 +40,15 @@ internal static class JsonMembers
         property is { AssociatedParameter: null, AttributeProvider: PropertyInfo { SetMethod: null, GetMethod: { } getter } }
         && getter.IsDefined(typeof(CompilerGeneratedAttribute)) && !FieldsOf(contract.Type).Any(field => IsSame(field, property));
 
+    /// <summary>Whether a field is certain to hold just a member's value: it is that member, or the compiler has made it for it.</summary>
+    public static bool IsAutomatic(FieldInfo field, JsonPropertyInfo property) => property.AttributeProvider switch
+    {
+        FieldInfo member => field.Name == member.Name,
+        PropertyInfo member => field.Name == $"<{member.Name}>i__Field" || (field.Name == $"<{member.Name}>k__BackingField"
+            && Array.TrueForAll(member.GetAccessors(nonPublic: true), each => each.IsDefined(typeof(CompilerGeneratedAttribute)))),
+        _ => false,
+    };
+
     public static bool IsOfRuntime(FieldInfo field) => field.DeclaringType!.Namespace?.Split('.')[0] == nameof(System);
 
     public static bool IsIgnored(MemberInfo member) => member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition

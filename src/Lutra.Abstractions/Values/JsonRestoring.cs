@@ -3,7 +3,6 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -12,7 +11,6 @@ namespace Lutra.Abstractions.Values;
 /// <summary>Makes a contract read back what it writes: members without a public setter, and stacks in their order.</summary>
 [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Members whose metadata was trimmed stay as JSON reads them.")]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "The methods of stacks are kept.")]
-[UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Dynamic code is used only where it is supported.")]
 internal static class JsonRestoring
 {
     public static void Modify(JsonTypeInfo contract)
@@ -21,24 +19,40 @@ internal static class JsonRestoring
             KeepOrderOfStack(contract, contract.Type.GetGenericTypeDefinition());
         if (contract.Options.IgnoreReadOnlyProperties)
             return;
-        if (RuntimeFeature.IsDynamicCodeSupported)
-            GetOnlyCollections.AddSetters(contract);
         foreach (var property in contract.Properties)
         {
             if (property is { Get: not null, IsExtensionData: false, AttributeProvider: MemberInfo member }
                 && !JsonMembers.IsRestored(property, contract) && !JsonMembers.IsIgnored(member))
-                property.Set = SetterOf(property, member) ?? RefusalOf(property, contract);
+                property.Set = SetterOf(property, member, contract) ?? RefusalOf(property, contract);
         }
     }
 
     /// <returns>Null for a computed property.</returns>
-    private static Action<object, object?>? SetterOf(JsonPropertyInfo property, MemberInfo member)
+    private static Action<object, object?>? SetterOf(JsonPropertyInfo property, MemberInfo member, JsonTypeInfo contract)
     {
+        var fields = JsonMembers.FieldsOf(member.DeclaringType).Where(field => !JsonMembers.IsIgnored(field))
+            .Select(field => new RestoredField(field, property)).Where(field => field.Fits).ToArray();
+        if (Array.Find(fields, each => JsonMembers.IsAutomatic(each.Field, property)) is { } automatic)
+            return (owner, read) => automatic.Put(owner, read);
         if (member is PropertyInfo { SetMethod: not null } hidden)
             return hidden.SetValue;
-        var field = JsonMembers.FieldsOf(member.DeclaringType).FirstOrDefault(field =>
-            JsonMembers.IsSame(field, property) && field.FieldType == property.PropertyType && !JsonMembers.IsIgnored(field));
-        return field is null ? null : field.SetValue;
+        if (Array.Find(fields, each => JsonMembers.IsSame(each.Field, property) && !JsonMembers.IsOfRuntime(each.Field)) is { } named)
+        {
+            // The getter may use other members, so it is asked once they have all been read.
+            contract.OnDeserialized = named.PutIfShown + contract.OnDeserialized;
+            return named.Propose;
+        }
+
+        // A computed property may return a part of something else, so the collection must be in a field that is not another property's.
+        var collections = Array.FindAll(fields, each => each.IsCollection && each.Field.FieldType.IsAssignableTo(property.PropertyType)
+            && !each.Field.Name.EndsWith("k__BackingField", StringComparison.Ordinal));
+        return collections.Length == 0 ? null : Refill;
+
+        void Refill(object owner, object? read)
+        {
+            if (property.Get!(owner) is { } shown)
+                Array.Find(collections, each => each.Field.GetValue(owner) == shown)?.Put(owner, read);
+        }
     }
 
     private static Action<object, object?>? RefusalOf(JsonPropertyInfo property, JsonTypeInfo contract)

@@ -34,12 +34,24 @@ internal static class LosslessJson
         }
     }
 
-    /// <summary>Writes the successor of a value, which keeps the members that the type does not know.</summary>
-    /// <param name="stored">Was read as this type. Null if the key does not exist.</param>
+    /// <summary>The members that a type has not read into a value; null if there are none.</summary>
+    public static UnknownMembers? UnknownOf<T>(ReadOnlyMemory<byte> stored, T? value, JsonTypeInfo<T> type) =>
+        UnknownMembers.Of(stored, value, () => JsonSerializer.SerializeToUtf8Bytes(value!, type), Reader(type));
+
+    /// <summary>Writes the successor of a value, with the members that the type does not know.</summary>
     /// <inheritdoc cref="Write" path="/exception"/>
-    public static byte[] Update<T>(ReadOnlyMemory<byte>? stored, T value, JsonTypeInfo<T> type) => stored is { } old
-        ? UnknownMembers.Keep(old, Write(value, type), () => JsonSerializer.SerializeToUtf8Bytes(Read(old.Span, type)!, type), Reader(type))
-        : Write(value, type);
+    public static byte[] Update<T>(UnknownMembers? unknown, T value, JsonTypeInfo<T> type) =>
+        unknown?.KeepIn(Write(value, type), value) ?? Write(value, type);
+
+    /// <summary>Reads a value for an update.</summary>
+    /// <param name="found">Null if the key does not exist.</param>
+    public static T? Read<T>(KeyValue? found, JsonTypeInfo<T> type, out UnknownMembers? unknown)
+        where T : notnull
+    {
+        var value = found is { } existing ? existing.Json(type) : default;
+        unknown = found?.Value is { } stored ? UnknownOf(stored, value, type) : null;
+        return value;
+    }
 
     /// <summary>Reads the value of a key, and names the key in a <see cref="JsonException"/>.</summary>
     public static T? Read<T>(ReadOnlySpan<byte> key, ReadOnlySpan<byte> json, JsonTypeInfo<T> type)

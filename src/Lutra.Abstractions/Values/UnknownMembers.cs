@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
@@ -6,31 +7,71 @@ using System.Text.Json.Serialization.Metadata;
 namespace Lutra.Abstractions.Values;
 
 /// <summary>Carries the members that a type does not know from a stored value into its update, at any depth.</summary>
-internal static class UnknownMembers
+internal sealed class UnknownMembers
 {
-    /// <param name="rewrite">Returns the stored value as this type writes it.</param>
-    /// <exception cref="JsonException">It is unclear which element of a list such a member belongs to.</exception>
-    public static byte[] Keep(ReadOnlyMemory<byte> stored, byte[] updated, Func<byte[]> rewrite, JsonTypeInfo type)
-    {
-        if (type.Kind == JsonTypeInfoKind.None)
-            return updated;
-        var options = type.Options;
-        var syntax = new JsonDocumentOptions
-        {
-            MaxDepth = options.MaxDepth, AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip,
-        };
-        var old = JsonElement.Parse(stored.Span, syntax);
-        if (FirstIn(old, type) is null)
-            return updated;
+    private readonly Dictionary<JsonNode, object> objects = [];
+    private readonly ReadOnlyMemory<byte> stored;
+    private readonly JsonTypeInfo root;
+    private readonly JsonNode? original;
 
-        var merged = JsonNode.Parse(updated, documentOptions: syntax);
-        Merge(old, JsonNode.Parse(rewrite(), documentOptions: syntax), merged, type);
-        if (merged is null)
+    private UnknownMembers(ReadOnlyMemory<byte> stored, object? value, byte[] written, JsonTypeInfo root)
+    {
+        (this.stored, this.root) = (stored, root);
+        original = Parse(written, value);
+    }
+
+    /// <summary>Notes the objects of a value that has just been read, before an update changes them.</summary>
+    /// <param name="write">Returns that value as its type writes it.</param>
+    /// <returns>Null if the type knows all members.</returns>
+    public static UnknownMembers? Of(ReadOnlyMemory<byte> stored, object? value, Func<byte[]> write, JsonTypeInfo type) =>
+        type.Kind == JsonTypeInfoKind.None || FirstIn(JsonElement.Parse(stored.Span, SyntaxOf(type)), type) is null
+            ? null
+            : new(stored, value, write(), type);
+
+    /// <exception cref="JsonException">It is unclear which element of a list such a member belongs to.</exception>
+    public byte[] KeepIn(byte[] updated, object? value)
+    {
+        var (options, syntax) = (root.Options, SyntaxOf(root));
+        var old = JsonElement.Parse(stored.Span, syntax);
+        if (Parse(updated, value) is not { } merged)
             return updated;
+        Merge(old, original, merged, root);
         var bytes = new ArrayBufferWriter<byte>();
         using (var writer = new Utf8JsonWriter(bytes, new() { Encoder = options.Encoder, Indented = options.WriteIndented }))
             merged.WriteTo(writer);
         return JsonElement.DeepEquals(old, JsonElement.Parse(bytes.WrittenSpan, syntax)) ? stored.ToArray() : bytes.WrittenSpan.ToArray();
+    }
+
+    private static JsonDocumentOptions SyntaxOf(JsonTypeInfo type) =>
+        new() { MaxDepth = type.Options.MaxDepth, AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
+
+    private JsonNode? Parse(byte[] written, object? value)
+    {
+        var node = JsonNode.Parse(written, documentOptions: SyntaxOf(root));
+        NoteObjects(node, value, root);
+        return node;
+    }
+
+    // Records the object from which each node was written.
+    private void NoteObjects(JsonNode? node, object? value, JsonTypeInfo? declared)
+    {
+        if (node is null || value is null || declared is null)
+            return;
+        objects[node] = value;
+        var type = (declared.PolymorphismOptions is null ? null : JsonMembers.CompositeOf(value.GetType(), declared.Options)) ?? declared;
+        var elements = (node, value) switch
+        {
+            (JsonArray array, IEnumerable all) => array.Zip(all.Cast<object?>()),
+            (JsonObject map, IDictionary all) => map.Select(entry => entry.Value).Zip(all.Values.Cast<object?>()),
+            _ => [],
+        };
+        foreach (var (child, element) in elements)
+            NoteObjects(child, element, ElementsOf(type));
+        foreach (var property in type.Properties)
+        {
+            if (PartOf(property, type) is { } part && (node as JsonObject)?[property.Name] is { } child)
+                NoteObjects(child, property.Get!(value), part);
+        }
     }
 
     /// <returns>The name of an unknown member, or null.</returns>
@@ -45,7 +86,7 @@ internal static class UnknownMembers
 
     /// <param name="before">What the update's function got.</param>
     /// <param name="after">What it returned. The members are added here.</param>
-    private static void Merge(JsonElement stored, JsonNode? before, JsonNode? after, JsonTypeInfo? type)
+    private void Merge(JsonElement stored, JsonNode? before, JsonNode? after, JsonTypeInfo? type)
     {
         if (type is null)
             return;
@@ -66,43 +107,50 @@ internal static class UnknownMembers
         }
     }
 
-    // An element is recognized by its content, or else by its first member if that is unique, as an id is.
-    private static void MergeElements(JsonElement[] stored, JsonArray before, JsonArray after, JsonTypeInfo? type)
+    private void MergeElements(JsonElement[] stored, JsonArray before, JsonArray after, JsonTypeInfo? type)
     {
-        var unmatched = after.OfType<JsonNode>().ToHashSet();
-        var byContent = after.OfType<JsonNode>().GroupBy(each => each.ToJsonString())
-            .ToDictionary(same => same.Key, same => new Queue<JsonNode>(same));
-        var partners = before.Select(old =>
-            old is not null && byContent.TryGetValue(old.ToJsonString(), out var same) && same.TryDequeue(out var next) ? next : null)
-            .ToArray();
-        unmatched.ExceptWith(partners.OfType<JsonNode>());
-        var (oldIds, newIds) = (before.ToLookup(IdOf), after.ToLookup(IdOf));
-        for (var at = 0; at < partners.Length; at++)
-        {
-            if (partners[at] is null && IdOf(before[at]) is { } id && oldIds[id].Count() == 1
-                && newIds[id].Take(2).ToArray() is [{ } changed] && unmatched.Remove(changed))
-                partners[at] = changed;
-        }
+        // An element is recognized as the same object, or else by its whole content.
+        HashSet<JsonNode> added = [.. after.OfType<JsonNode>()];
+        var same = Match(
+            before.OfType<JsonNode>(), added, each => objects.GetValueOrDefault(each, each), ReferenceEqualityComparer.Instance);
+        var others = before.OfType<JsonNode>().Where(each => !same.ContainsKey(each)).ToArray();
+        var equal = Match(others, added, each => each.ToJsonString(), EqualityComparer<object>.Default);
 
+        // If one has gone and another has come, any of them may be a changed copy, which now resembles its neighbor.
+        var mayBeChanged = added.Count > 0 && equal.Count < others.Length;
         for (var at = 0; at < stored.Length; at++)
         {
             if (FirstIn(stored[at], type) is not { } name)
                 continue;
-            if (stored.Length == before.Count && partners[at] is { } partner)
-                Merge(stored[at], before[at], partner, type);
-            else if (stored.Length != before.Count || IsUnmatched(at) || IsUnmatched(at + after.Count - before.Count))
+            if (stored.Length != before.Count || before[at] is not { } old)
+                throw Unclear(name, type!);
+            if (same.TryGetValue(old, out var partner)
+                || (equal.TryGetValue(old, out partner) && (!mayBeChanged || partner == after.ElementAtOrDefault(at))))
+                Merge(stored[at], old, partner, type);
+            else if (mayBeChanged)
                 throw Unclear(name, type!);
         }
+    }
 
-        bool IsUnmatched(int at) => after.ElementAtOrDefault(at) is { } element && unmatched.Contains(element);
+    /// <summary>Pairs elements by a key that is equally frequent on both sides, and removes them from the new ones.</summary>
+    private static Dictionary<JsonNode, JsonNode> Match(
+        IEnumerable<JsonNode> olds, HashSet<JsonNode> news, Func<JsonNode, object> keyOf, IEqualityComparer<object> comparer)
+    {
+        var candidates = news.ToLookup(keyOf, comparer);
+        var pairs = olds.GroupBy(keyOf, comparer).Where(alike => alike.Count() == candidates[alike.Key].Count())
+            .SelectMany(alike => alike.Zip(candidates[alike.Key])).ToDictionary();
+        news.ExceptWith(pairs.Values);
+        return pairs;
     }
 
     private static JsonException Unclear(string name, JsonTypeInfo type) => new(
         $"An element of a list has the member '{name}', which {type.Type.Name} lacks, and it is unclear whether that element was changed "
         + "or replaced. Give the type that member, or a property with [JsonExtensionData].");
 
-    private static string? IdOf(JsonNode? element) =>
-        (element as JsonObject)?.FirstOrDefault(member => !member.Key.StartsWith('$')).Value?.ToJsonString();
+    private static JsonTypeInfo? PartOf(JsonPropertyInfo property, JsonTypeInfo owner) =>
+        property.CustomConverter is null && JsonMembers.IsRestored(property, owner)
+            ? JsonMembers.CompositeOf(property.PropertyType, owner.Options)
+            : null;
 
     private static JsonTypeInfo? ElementsOf(JsonTypeInfo type) => JsonMembers.CompositeOf(type.ElementType, type.Options);
 
@@ -121,14 +169,10 @@ internal static class UnknownMembers
             if (type.Kind == JsonTypeInfoKind.Dictionary)
                 yield return new(name, member.Value, IsKnown: true, ElementsOf(type));
             else if (known is { Get: not null } or { Set: not null })
-                yield return new(known.Name, member.Value, IsKnown: true, PartOf(known));
+                yield return new(known.Name, member.Value, IsKnown: true, PartOf(known, type));
             else if (name != kind && name is not ("$id" or "$ref" or "$values") && !type.Properties.Any(each => each.IsExtensionData))
                 yield return new(name, member.Value, IsKnown: false, null);
         }
-
-        JsonTypeInfo? PartOf(JsonPropertyInfo property) => property.CustomConverter is null && JsonMembers.IsRestored(property, type)
-            ? JsonMembers.CompositeOf(property.PropertyType, options)
-            : null;
     }
 
     /// <param name="Type">Null if the value has no members of its own.</param>

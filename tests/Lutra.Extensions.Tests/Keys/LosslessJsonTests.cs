@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Numerics;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Lutra.Extensions.Tests.Caching;
@@ -67,11 +68,10 @@ public sealed partial class LosslessJsonTests(RunningStore running)
             {"lines":[{"Sku":"a","Count":1,"Gift":1},{"Sku":"b","Count":1,"Gift":2},{"Sku":"c","Count":1,"Gift":3}],
              "ByName":{"x":{"Sku":"x","Count":1,"Gift":4},"y":{"Sku":"y","Count":1,"Gift":5}},"Paid":false}
             """);
-        await store.UpdateJsonAsync<Order>(key, old => new(
-            [old!.Lines[2], old.Lines[1] with { Count = 2 }], new() { ["x"] = old.ByName["x"] }));
+        await store.UpdateJsonAsync<Order>(key, old => new([old!.Lines[2], old.Lines[1] with { }], new() { ["x"] = old.ByName["x"] }));
         await store.UpdateAsync([key], keys => keys.PutJson(key, keys.GetJson<Order>(key)));
         Assert.Equal(
-            """{"Lines":[{"Sku":"c","Count":1,"Gift":3},{"Sku":"b","Count":2,"Gift":2}],"ByName":{"x":{"Sku":"x","Count":1,"Gift":4}},"""
+            """{"Lines":[{"Sku":"c","Count":1,"Gift":3},{"Sku":"b","Count":1,"Gift":2}],"ByName":{"x":{"Sku":"x","Count":1,"Gift":4}},"""
             + "\"Paid\":false}",
             await TextAsync());
 
@@ -81,6 +81,76 @@ public sealed partial class LosslessJsonTests(RunningStore running)
 
         await store.UpdateAsync([key], keys => keys.PutJson(key, new Line("new", 1)));
         Assert.Equal("""{"Sku":"new","Count":1}""", await TextAsync());
+    }
+
+    [Fact]
+    public async Task Collections_come_back_behind_a_wrapper_or_a_copy_and_if_they_begin_as_null()
+    {
+        await store.PutJsonAsync(key, new Cart(["gift"]).Add("book").Add("pen"));
+        await store.UpdateJsonAsync<Cart>(key, old => old!.Add("ink"));
+        var cart = (await store.GetJsonAsync<Cart>(key))!;
+        Assert.Equal(["book", "pen", "ink"], cart.Items.Select(item => item.Sku));
+        Assert.Equal(["book", "pen", "ink"], cart.Names);
+        Assert.Equal(["gift"], cart.Tags!);
+
+        await using var cache = new CacheReplica(store);
+        Assert.Equal(3, (await cache.GetAsync(key, cart)).Items.Count);
+    }
+
+    [Fact]
+    public async Task A_result_is_not_taken_for_the_field_that_it_is_computed_from()
+    {
+        Assert.Contains("Product.price would", Assert.Throws<JsonException>(() => Do.PutJson(key, Product.Of(100, 0.1m))).Message);
+        Assert.Contains("BigInteger.sign would", Assert.Throws<JsonException>(() => Do.PutJson(key, new BigInteger(12345))).Message);
+
+        // As an earlier release stored and read them.
+        await store.PutAsync(key, """{"Price":90,"Discount":0.1,"Sign":1}""");
+        Assert.Equal(0, (await store.GetJsonAsync<Product>(key))!.Price);
+        Assert.Equal(BigInteger.Zero, (await store.GetAsync(key))!.Json<BigInteger>());
+    }
+
+    [Fact]
+    public async Task A_field_that_another_property_restores_is_left_to_it()
+    {
+        await store.PutJsonAsync(key, new Rounded { Exact = 1.4m });
+        Assert.Equal(1.4m, (await store.GetJsonAsync<Rounded>(key))!.Exact);
+    }
+
+    [Fact]
+    public async Task A_type_that_JSON_cannot_create_is_refused_until_it_names_a_constructor()
+    {
+        Assert.Contains("[JsonConstructor]", Assert.Throws<JsonException>(() => Do.PutJson(key, Closed.Of("ann"))).Message);
+        await store.PutJsonAsync(key, Opened.Of("ann"));
+        Assert.Equal("ann", (await store.GetJsonAsync<Opened>(key))!.Name);
+    }
+
+    [Fact]
+    public async Task Unknown_members_follow_their_object_and_are_never_given_to_a_similar_one()
+    {
+        await store.PutAsync(key, """{"x":[{"Count":1,"Sku":"a","Gift":"a"},{"Count":2,"Sku":"a","Gift":"b"}]}""");
+        await store.UpdateJsonAsync<Dictionary<string, List<Item>>>(key, old =>
+        {
+            old!["x"].ForEach(item => item.Count++);
+            return old;
+        });
+        Assert.Equal("""{"x":[{"Count":2,"Sku":"a","Gift":"a"},{"Count":3,"Sku":"a","Gift":"b"}]}""", await TextAsync());
+
+        await store.UpdateAsync([key], keys =>
+        {
+            var lists = keys.GetJson<Dictionary<string, List<Item>>>(key)!;
+            lists["x"] = [lists["x"][1], lists["x"][0], new() { Count = 2, Sku = "c" }];
+            lists["x"][0].Count = 2;
+            keys.PutJson(key, lists);
+        });
+        Assert.Equal(
+            """{"x":[{"Count":2,"Sku":"a","Gift":"b"},{"Count":2,"Sku":"a","Gift":"a"},{"Count":2,"Sku":"c"}]}""", await TextAsync());
+
+        await store.PutAsync(key, """[{"Count":1,"Sku":"a","Gift":"a"},{"Count":2,"Sku":"b"}]""");
+        await Assert.ThrowsAsync<JsonException>(async () =>
+            await store.UpdateJsonAsync<List<Item>>(key, old => [old![1], new() { Count = 1, Sku = "c" }]));
+        await store.PutAsync(key, """[{"Sku":"a","Count":1},{"Sku":"a","Count":2,"Gift":"b"}]""");
+        await Assert.ThrowsAsync<JsonException>(async () =>
+            await store.UpdateJsonAsync<List<Line>>(key, old => [.. old!.Select(line => line with { Count = line.Count + 1 })]));
     }
 
     private async Task<string> TextAsync() => (await store.GetAsync(key))!.Text();
@@ -116,6 +186,84 @@ public sealed partial class LosslessJsonTests(RunningStore running)
         public Stack<string> Labels { get; set; } = [];
 
         public void Scan() => scans++;
+    }
+
+    private sealed class Item
+    {
+        public int Count { get; set; }
+
+        public string? Sku { get; set; }
+
+        [JsonIgnore]
+        public Cart? Owner { get; set; }
+    }
+
+    private sealed class Cart
+    {
+        private readonly List<Item> items = [];
+        private readonly HashSet<string> names = [];
+
+        public Cart()
+        {
+        }
+
+        public Cart(List<string> tags) => Tags = tags;
+
+        public IReadOnlyCollection<Item> Items => items.AsReadOnly();
+
+        public IEnumerable<string> Names => [.. names];
+
+        public List<string>? Tags { get; }
+
+        public Cart Add(string sku)
+        {
+            items.Add(new() { Sku = sku, Owner = this });
+            names.Add(sku);
+            return this;
+        }
+    }
+
+    private sealed class Product
+    {
+        private decimal price;
+
+        public decimal Price => price * (1 - Discount);
+
+        public decimal Discount { get; set; }
+
+        public static Product Of(decimal price, decimal discount) => new() { price = price, Discount = discount };
+    }
+
+    private sealed class Rounded
+    {
+        private decimal price;
+
+        public decimal Exact { get => price; set => price = value; }
+
+        public decimal Price => Math.Round(price);
+    }
+
+    private sealed class Closed
+    {
+        private Closed()
+        {
+        }
+
+        public string? Name { get; private set; }
+
+        public static Closed Of(string name) => new() { Name = name };
+    }
+
+    private sealed class Opened
+    {
+        [JsonConstructor]
+        private Opened()
+        {
+        }
+
+        public string? Name { get; private set; }
+
+        public static Opened Of(string name) => new() { Name = name };
     }
 
     private sealed class Secretive
