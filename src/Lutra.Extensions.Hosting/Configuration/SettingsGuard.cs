@@ -10,8 +10,8 @@ namespace Lutra.Extensions.Hosting.Configuration;
 
 /// <summary>Gives the providers in a host's configuration the host's options to try their settings on.</summary>
 /// <remarks>
-/// It does so when it is created, which is before the other hosted services are, and before the host validates its options. A provider
-/// knows nothing of its host, so a host without any of Lutra's services is found by the event that .NET raises when one is built.
+/// It does so when it is created. A provider knows nothing of its host, so that is on the event which .NET raises when a host is built.
+/// As the first hosted service, it also reaches a host whose provider is added later.
 /// </remarks>
 internal sealed class SettingsGuard : IHostedService
 {
@@ -37,10 +37,10 @@ internal sealed class SettingsGuard : IHostedService
 
     public static void AddTo(IServiceCollection services)
     {
-        if (services.Any(each => each.ServiceType == typeof(Added)))
+        if (services.Any(each => each.ServiceType == typeof(SettingsGuard)))
             return;
-        services.AddSingleton(new Added());
-        services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(provider => new SettingsGuard(provider, services)));
+        services.AddSingleton(provider => new SettingsGuard(provider, services));
+        services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(provider => provider.GetRequiredService<SettingsGuard>()));
     }
 
     public static void AddToComingHosts() => _ = Listening.Value;
@@ -57,8 +57,6 @@ internal sealed class SettingsGuard : IHostedService
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    private sealed class Added;
-
     private sealed class HostFinder : IObserver<DiagnosticListener>, IObserver<KeyValuePair<string, object?>>
     {
         private const string Container = "Microsoft.Extensions.DependencyInjection";
@@ -72,9 +70,8 @@ internal sealed class SettingsGuard : IHostedService
 
         public void OnNext(KeyValuePair<string, object?> value)
         {
-            if (value.Value is IHost { Services: var services } && services.GetService<Added>() is null
-                && ProvidersOf(services.GetService<IConfiguration>()).Any())
-                _ = new SettingsGuard(services, RegistrationsOf(services));
+            if (value.Value is IHost { Services: var services } && ProvidersOf(services.GetService<IConfiguration>()).Any())
+                _ = services.GetService<SettingsGuard>() ?? new SettingsGuard(services, RegistrationsOf(services));
         }
 
         public void OnCompleted()

@@ -45,6 +45,41 @@ public sealed class BadSettingTests(RunningStore running) : IDisposable
     }
 
     [Fact]
+    public async Task A_rule_across_two_options_is_tried_if_it_reads_the_other_from_its_factory()
+    {
+        await store.ApplySettingsAsync(prefix, """{ "Shop": { "Max": 100 }, "Order": { "Size": 50 } }""");
+        var host = await StartAsync();
+        await SetAsync("Shop/Max", "10");
+        Assert.Contains("'Shop:Max' fails the validation of Order.", await UntilAsync(host, HealthStatus.Degraded));
+        Assert.Equal(100, ShopOf(host).Max);
+
+        await store.ApplySettingsAsync(prefix, """{ "Shop": { "Max": 500 }, "Order": { "Size": 200 } }""");
+        await Poll.UntilAsync(() => host.Services.GetRequiredService<IOptionsMonitor<Order>>().CurrentValue.Size == 200);
+    }
+
+    [Theory]
+    [InlineData("Order/Rates/eu")]
+    [InlineData("Order/Steps/0")]
+    public async Task A_bad_element_is_refused_if_the_binder_is_strict(string key)
+    {
+        await SetAsync(key, "5");
+        var host = await StartAsync();
+        await SetAsync(key, "1,000");
+        Assert.Contains($"'{key.Replace('/', ':')}' cannot be bound to Order.", await UntilAsync(host, HealthStatus.Degraded));
+    }
+
+    [Fact]
+    public async Task Options_are_protected_between_the_build_of_a_host_and_its_start()
+    {
+        await SetAsync("Shop/Max", "100");
+        var first = await StartAsync(Options(rollout.Prefix));
+        await UntilReportedAsync(ReplicaReport.Ready);
+        await first.StopAsync();
+        await SetAsync("Shop/Max", "1,000");
+        Assert.Equal(100, ShopOf(Build(Options(rollout.Prefix))).Max);
+    }
+
+    [Fact]
     public async Task A_host_without_any_service_of_Lutra_is_protected_too()
     {
         await SetAsync("Shop/Max", "100");
@@ -179,19 +214,36 @@ public sealed class BadSettingTests(RunningStore running) : IDisposable
     private async Task<IHost> StartAsync(
         LutraConfigurationOptions? options = null, string? environment = null, Action<IConfigurationBuilder>? add = null)
     {
+        var host = Build(options, environment, add);
+        await host.StartAsync();
+        return host;
+    }
+
+    private IHost Build(LutraConfigurationOptions? options, string? environment = null, Action<IConfigurationBuilder>? add = null)
+    {
         var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = environment ?? Environments.Production });
         (add ?? (each => each.AddLutra(running.Address, prefix, options ?? Options())))(builder.Configuration);
         builder.Logging.AddConfiguration(builder.Configuration.GetSection("Logging"));
         builder.Services.AddOptions<Shop>().BindConfiguration("Shop").ValidateDataAnnotations().ValidateOnStart();
         builder.Services.Configure<Shop>("eu", builder.Configuration.GetSection("Eu"));
+        builder.Services.AddOptions<Order>().BindConfiguration("Order", binder => binder.ErrorOnUnknownConfiguration = true)
+            .Validate<IOptionsFactory<Shop>>((order, shop) => order.Size == 0 || order.Size <= shop.Create("").Max);
         builder.Services.AddOptions<Unused>().BindConfiguration("Unused").Validate(_ => false);
         builder.Services.AddHealthChecks().AddLutra(timeout: TimeSpan.FromMinutes(1));
         hosts.Add(builder.Build());
-        await hosts[^1].StartAsync();
         return hosts[^1];
     }
 
     private sealed class Unused;
+
+    private sealed class Order
+    {
+        public int Size { get; set; }
+
+        public Dictionary<string, int> Rates { get; } = [];
+
+        public List<int> Steps { get; } = [];
+    }
 
     private sealed class Shop
     {
