@@ -152,8 +152,8 @@ public sealed class ConsoleTests
         await Expect(console.Text("Restore 2 keys")).ToBeVisibleAsync();
         await cluster.Client.PutAsync("app/b", "theirs");
         await console.Button("Revert").ClickAsync();
-        await Expect(console.Text("Reverted 2 keys. Refused 1 key that changed since.")).ToBeVisibleAsync();
-        Assert.Equal(["old", "theirs"], await cluster.Client.ListAsync("app/").Select(found => found.Text()).ToListAsync());
+        await Expect(console.Text("Reverted 1 key. Refused 1 key that changed since. Left 1 key with a lease alone.")).ToBeVisibleAsync();
+        Assert.Equal(["old", "theirs", ""], await cluster.Client.ListAsync("app/").Select(found => found.Text()).ToListAsync());
 
         await console.Field("Show").SelectOptionAsync("diff");
         await console.Field("Between").FillAsync("2999-01-01T12:00");
