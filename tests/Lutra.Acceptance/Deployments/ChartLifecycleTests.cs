@@ -17,7 +17,7 @@ public sealed class ChartLifecycleTests : KubernetesTest
         await Cluster.HealthyAsync(3);
         await Cluster.FirstPod.ExecAsync("lutra", "put", "name", "otter");
 
-        var user = await Cluster.ShellAsync($"{Manual.Commands("getting-started/install.md", "lutra-auth")}\necho \"$LUTRA_USER\"");
+        var user = await Cluster.ShellAsync($"{Manual.Commands("getting-started/install.md", "get secret lutra-auth")}\necho \"$LUTRA_USER\"");
         string[] get = ["lutra", "get", "name", "--endpoints=https://lutra.default.svc:2379", "--cacert=/home/ca.crt"];
         Assert.Equal("otter", await Cluster.Client.ExecAsync([.. get, $"--user={user}"]));
         Assert.Equal(6, (await Cluster.Client.TryExecAsync([.. get, "--timeout=60"])).ExitCode);

@@ -15,7 +15,7 @@ public sealed class ChartValuesTests : KubernetesTest
     {
         await InstallAsync("tls.mode=generated");
         await Cluster.HealthyAsync(3);
-        await Cluster.ShellAsync(Manual.Commands("getting-started/install.md", "lutra-auth"));
+        await Cluster.ShellAsync(Manual.Commands("getting-started/install.md", "get secret lutra-auth"));
         await Cluster.HelmAsync("tls.extraNames={store.example}");
         await AssertReachableAsync(ClientNames, await Cluster.SecretAsync("lutra-auth", "password"));
         await Cluster.Client.ExecAsync("curl", "-fsS", "--cacert", "/home/ca.crt", "--resolve", "store.example:2379:127.0.0.1", "https://store.example:2379/version");

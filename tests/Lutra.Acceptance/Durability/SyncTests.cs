@@ -13,7 +13,7 @@ public sealed class SyncTests : IDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
     // A node does not need them after a power cut.
-    private static readonly string[] Dispensable = ["/lock", "/log/committed", "/tables/manifest.copy"];
+    private static readonly string[] Dispensable = ["/lock", "/log/committed", "/tables/manifest.copy", "/.gitignore"];
 
     private readonly ProcessFolder folder = new();
     private readonly int port = LoopbackPorts.Next();

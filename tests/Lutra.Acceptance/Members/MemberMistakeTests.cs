@@ -23,7 +23,7 @@ public sealed class MemberMistakeTests
             (code, start) = await LutraProcess.RunAsync(
                 "serve", $"--config={packaged}", $"--dir={cluster.Folder}", $"--listen={cluster.Address(node)}", "--until-input-ends");
             Assert.Equal(2, code);
-            Assert.Contains($"to localhost:2379 ({packaged} line 8).", start, StringComparison.Ordinal);
+            Assert.Contains($"to localhost:2379 ({packaged} line 7).", start, StringComparison.Ordinal);
             Directory.Delete(cluster.DataDirectory(node), recursive: true);
         }
     }
