@@ -106,7 +106,7 @@ internal sealed class LutraHost : IAsyncDisposable
             // The server starts first, because a refused start must not leave a new cluster in the directory.
             server = await LutraServer.StartAsync(Node, api, cancellationToken);
             if (Node.Lifecycle.Users.Demand is { } demand && StartsWithoutUsers(options))
-                throw ListenException.Refused(demand.Refusal(options.Names));
+                throw ListenException.Refused(demand.Refusal(options));
             await Node.StartAsync(cancellationToken);
             await Node.Lifecycle.WaitForCreationAsync(CancellationToken.None);
         }

@@ -115,7 +115,7 @@ public sealed class LutraServer : IAsyncDisposable
             var authenticator = new Authenticator(options.Auth);
             application.Lifetime.ApplicationStopped.Register(authenticator.Dispose);
             if (demand is not null && node is { HasCaughtUp: true, Auth.IsEnabled: false })
-                throw ListenException.Refused(demand.Refusal(names));
+                throw ListenException.Refused(demand.Refusal(node.Options));
             if (demand is not null)
                 authenticator.Require(node, demand);
             var drain = application.Services.GetRequiredService<ServerDrain>();

@@ -30,7 +30,7 @@ public sealed class IgnoredVariablesTests
         var options = EtcdCommand.Parse([], variables, []);
         Assert.Null(options.Node.Get(OptionTable.InitialRootPassword));
         Assert.Equal(advice is not null, options.Api.Auth.Demand is not null);
-        Assert.Contains(advice ?? "", options.Api.Auth.Demand?.Refusal(OptionNames.Etcd) ?? "", StringComparison.Ordinal);
+        Assert.Contains(advice ?? "", options.Api.Auth.Demand?.Refusal(options.Node) ?? "", StringComparison.Ordinal);
     }
 
     [Fact]
@@ -39,7 +39,26 @@ public sealed class IgnoredVariablesTests
         List<string> errors = [];
         EtcdCommand.Parse([], new Dictionary<string, string> { ["LUTRA_INITIAL_ROOT_PASSWORD"] = "" }, errors);
         EtcdCommand.Parse(["--initial-root-password="], new Dictionary<string, string>(), errors);
-        Assert.Equal(2, errors.Count(error => error.Contains(" is empty", StringComparison.Ordinal)));
+        EtcdCommand.Parse([], new Dictionary<string, string> { ["ETCD_INITIAL_ROOT_PASSWORD"] = "" }, errors);
+        Assert.Equal(3, errors.Count(error => error.Contains(" is empty", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData("LUTRA_PEER_SECRET")]
+    [InlineData("LUTRA_PEER_SECRET_FILE")]
+    public void In_etcds_place_a_secret_of_the_peers_is_refused(string variable)
+    {
+        List<string> errors = [];
+        EtcdCommand.Parse([], new Dictionary<string, string> { [variable] = "hunter2" }, errors);
+        Assert.StartsWith($"{variable} would protect nothing", Assert.Single(errors), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_standby_is_told_to_enable_users_in_its_source()
+    {
+        var variables = new Dictionary<string, string> { ["ETCD_ROOT_PASSWORD"] = "hunter2", ["LUTRA_FOLLOW"] = "localhost:1" };
+        var options = EtcdCommand.Parse([], variables, []);
+        Assert.Contains("in the source, with --follow-user", options.Api.Auth.Demand!.Refusal(options.Node), StringComparison.Ordinal);
     }
 
     private static IReadOnlyList<string> WarningsOfServe(string variable) => IgnoredVariables.Apply(

@@ -25,6 +25,7 @@ public sealed class SafeStartTests : IDisposable
     [InlineData("LUTRA_PEER_SECRET_FILE=", "", "LUTRA_PEER_SECRET_FILE is empty")]
     [InlineData("LUTRA_BACKUP_KEY_FILE=", "--backup-to=backup", "LUTRA_BACKUP_KEY_FILE is empty")]
     [InlineData("ETCD_ROOT_PASSWORD=secret", "", "LUTRA_INITIAL_ROOT_PASSWORD")]
+    [InlineData("ETCD_INITIAL_ROOT_PASSWORD=secret", "", "LUTRA_INITIAL_ROOT_PASSWORD")]
     public async Task A_node_that_would_be_open_creates_no_cluster(string variable, string options, string remedy)
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "It needs env.");
@@ -107,6 +108,7 @@ public sealed class SafeStartTests : IDisposable
     {
         await WriteAndStopAsync();
         await RefusedAsync(Serve(1), "start with --id 1");
+        await RefusedAsync(Serve(1, $"--peers=2=localhost:{port + 1}"), "start with --id 1");
         Directory.Move(Path.Combine(folder, "1"), Path.Combine(folder, "1.old"));
         await Serve(1).UntilOutputAsync("is the leader");
     }

@@ -37,6 +37,8 @@ internal static class EtcdArguments
         return given;
     }
 
+    public static string VariableOf(string flag) => Prefix + flag.ToUpperInvariant().Replace('-', '_');
+
     private static void AddVariables(
         Dictionary<string, Setting> given, IReadOnlyDictionary<string, string> environment, List<string> notes, List<string> errors)
     {

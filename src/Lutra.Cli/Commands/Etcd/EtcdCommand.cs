@@ -85,8 +85,9 @@ internal static class EtcdCommand
 
         string? EmptyOriginOf(OptionInfo option) => !option.ExtendsEtcd ? null
             : flags.GetValueOrDefault(option.Etcd) is { Text: "" } flag ? flag.Origin
-            : SettingSource.EnvironmentName(option.Key) is var variable && environment.GetValueOrDefault(variable) is "" ? variable
-            : null;
+            : Array.Find(
+                [SettingSource.EnvironmentName(option.Key), EtcdArguments.VariableOf(option.Etcd)],
+                variable => environment.GetValueOrDefault(variable) is "");
     }
 
     /// <summary>What the variables, or the file that they name, say about the node.</summary>
@@ -140,11 +141,15 @@ internal static class EtcdCommand
     /// <summary>These also work beside a configuration file that another program writes.</summary>
     private static void TakeOwnVariables(IReadOnlyDictionary<string, string> environment, EtcdSettings settings)
     {
-        foreach (var option in OptionTable.All.Where(option => option.ExtendsEtcd))
+        foreach (var option in OptionTable.All)
         {
             var variable = SettingSource.EnvironmentName(option.Key);
-            if (environment.GetValueOrDefault(variable) is { Length: > 0 } value)
+            if (environment.GetValueOrDefault(variable) is not { Length: > 0 } value)
+                continue;
+            if (option.ExtendsEtcd)
                 settings.Texts.TryAdd(option, new Setting(value, variable));
+            else if (option == OptionTable.PeerSecret || option == OptionTable.PeerSecretFile)
+                settings.Refuse($"{variable} would protect nothing, because etcd's peers use certificates. Remove it, or run 'lutra serve'.");
         }
     }
 

@@ -86,7 +86,7 @@ internal static class DataFolder
     /// <summary>Why a node would create a cluster of one beside a stopped one, as with a mistyped id; or null.</summary>
     public static string? FindStoppedStore(LutraNodeOptions node)
     {
-        if (node.Peers.Count > 0 || !MayCreate(node))
+        if (node.Peers.Count > 1 || !MayCreate(node))
             return null;
         var names = node.Names;
         return StoredNodes.LabelsIn(node.Directory).FirstOrDefault(other => FolderTools.IsStoppedStore(Path.Combine(node.Directory, other)))

@@ -12,6 +12,9 @@ internal static class IgnoredVariables
     // Only the start script of Bitnami's image reads these. To obey them would lock out the clients of a store that has been open.
     private static readonly string[] Passwords = ["ETCD_ROOT_PASSWORD", "ETCD_ROOT_PASSWORD_FILE"];
 
+    // Only "lutra etcd" reads these.
+    private static readonly string[] InitialPasswords = ["ETCD_INITIAL_ROOT_PASSWORD", "ETCD_INITIAL_ROOT_PASSWORD_FILE"];
+
     /// <summary>Adds a warning for etcd's addresses, and a demand for users if there is a password.</summary>
     public static ServeOptions Apply(ServeOptions options, Func<string, string?> environment)
     {
@@ -24,9 +27,10 @@ internal static class IgnoredVariables
 
         // Bitnami's image accepts an empty password only with this variable.
         var mayBeEmpty = environment("ALLOW_NONE_AUTHENTICATION")?.ToLowerInvariant() is "yes" or "true" or "1";
-        if (Array.Find(Passwords, name => environment(name) is { } value && !(value is "" && mayBeEmpty)) is not { } password)
+        string[] ignored = options.Node.Mode == NodeMode.Serve ? [.. Passwords, .. InitialPasswords] : Passwords;
+        if (Array.Find(ignored, name => environment(name) is { } value && !(value is "" && mayBeEmpty)) is not { } password)
             return options;
-        var own = password.Replace("ETCD_", "LUTRA_INITIAL_", StringComparison.Ordinal);
+        var own = $"LUTRA_INITIAL_{password[password.IndexOf("ROOT_", StringComparison.Ordinal)..]}";
         var demand = new UsersDemand($"{password} is set, whose name in Lutra is {own}", $"remove {password}");
         return options with { Api = options.Api with { Auth = options.Api.Auth with { Demand = demand } } };
     }

@@ -11,10 +11,13 @@ internal sealed record UsersDemand(string Cause, string Alternative)
     public string RefusalOfDisabling =>
         $"{Cause}, so authentication stays enabled. To disable it, first {Alternative}. Nothing was changed.";
 
-    public string Refusal(OptionNames names)
+    public string Refusal(LutraNodeOptions options)
     {
-        var means = names == OptionNames.Embedded ? $"the node's {nameof(LutraNode.Users)}" : names[OptionTable.InitialRootPassword];
-        return $"{Cause}, but authentication is not enabled. Give the clients users and enable it with {means}, or {Alternative}.";
+        var names = options.Names;
+        var means = options.Values.Has(OptionTable.Follow) ? $"in the source, with {names[OptionTable.FollowUser]} here"
+            : names == OptionNames.Embedded ? $"with the node's {nameof(LutraNode.Users)}"
+            : $"with {names[OptionTable.InitialRootPassword]}";
+        return $"{Cause}, but authentication is not enabled. Give the clients users and enable it {means}, or {Alternative}.";
     }
 }
 
@@ -58,7 +61,7 @@ internal sealed class UsersGuard(NodeLifecycle lifecycle)
             await WaitAsync(() => lifecycle.Host.Following.AwaitsCopy, CancellationToken.None).ConfigureAwait(false);
             if (lifecycle.Auth.IsEnabled)
                 return;
-            var (host, refusal) = (lifecycle.Host, made.Refusal(lifecycle.Options.Names));
+            var (host, refusal) = (lifecycle.Host, made.Refusal(lifecycle.Options));
             if (host.Revision.Value > 1 || (!host.Options.IsEmbedded && host.Keyspace.Configuration.Members.Length == 1))
                 host.Fail(new LutraException(LutraError.Stopped, refusal));
             else

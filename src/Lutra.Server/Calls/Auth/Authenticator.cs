@@ -50,7 +50,7 @@ internal sealed class Authenticator : IDisposable
     }
 
     /// <summary>Why clients are refused for lack of users, or null.</summary>
-    public string? RefusalOf(LutraNode node) => node.Auth.IsEnabled || IsBootstrapping(node) ? null : Demand?.Refusal(node.Options.Names);
+    public string? RefusalOf(LutraNode node) => node.Auth.IsEnabled || IsBootstrapping(node) ? null : Demand?.Refusal(node.Options);
 
     /// <summary>
     /// Returns the node limited to the caller's permissions. A restarted node first catches up, since its stored users may be outdated.
