@@ -28,6 +28,11 @@ internal sealed partial class KeyClassifier
     public static bool IsLockEntry(KeyValue? key) =>
         key is not null && LockQueue.IsEntry(key.Key.Span[(key.Key.Span.LastIndexOf((byte)'/') + 1)..], key.Lease);
 
+    /// <summary>Whether it is the entry or the cooldown of a lock. Either would stop a job if it were revived.</summary>
+    public static bool IsOfLock(KeyValue? key) => IsLockEntry(key) || (key is { Lease: not 0 } && IsNameOfCooldown(key.Key.Span));
+
+    public static bool IsNameOfCooldown(ReadOnlySpan<byte> key) => key.EndsWith(".cooldown"u8);
+
     /// <summary>For a key whose lease is unknown: whether its name and its value are those of a lock's entry or cooldown.</summary>
     public static bool LooksLikeLock(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         value.Length <= byte.MaxValue && key.LastIndexOfAny("/."u8) is > 0 and var last

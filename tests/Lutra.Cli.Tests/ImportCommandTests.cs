@@ -39,10 +39,10 @@ public sealed class ImportCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>,
 
     [Theory]
     [InlineData("", 4, "plain=old", "add --only-missing.")]
-    [InlineData("--overwrite", 0, "deleted=new plain=new", "2 keys, replacing 1, not counting 2 that exist.")]
+    [InlineData("--overwrite", 4, "deleted=new plain=new", "2 keys, replacing 1, not counting 2 that exist.")]
     [InlineData("--only-missing", 0, "deleted=new plain=old", "1 key, not counting 3 that exist.")]
     [InlineData("--dry-run", 4, "plain=old", "add --only-missing.")]
-    [InlineData("--dry-run --overwrite", 0, "plain=old", "Would write 2 keys, replacing 1, not counting 2 that exist.")]
+    [InlineData("--dry-run --overwrite", 4, "plain=old", "Would write 2 keys, replacing 1, not counting 2 that exist.")]
     public async Task A_value_is_replaced_only_on_request_and_never_under_a_lease(string options, int exit, string content, string summary)
     {
         await Node.PutAsync("plain", "old");
@@ -73,7 +73,37 @@ public sealed class ImportCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>,
     public async Task Of_a_key_that_a_file_has_twice_the_last_value_counts()
     {
         await ImportAsync(0, Lines("a=1", "a=2"));
+        await ImportAsync(0, Lines("a=1", "a=2"));
+        await ImportAsync(4, Lines("a=2", "a=1"));
         Assert.Equal("a=2", await ContentAsync());
+    }
+
+    [Fact]
+    public async Task Ids_may_differ_in_case_and_each_application_may_have_its_own_key()
+    {
+        await Node.PutAsync("links/cD3x", "1");
+        await ImportAsync(0, Lines("links/Cd3x=2"));
+
+        await Node.PutAsync("apps/crm/Db/Key", keys.Encrypt("1"));
+        var other = keys.Encrypt("2", "new.pub");
+        var refusal = await ImportAsync(2, Lines("apps/blog/Name=b", "apps/crm/Name=c", $"apps/crm/Sms/Key={other}"));
+        Assert.Contains("--allow other-key", refusal, StringComparison.Ordinal);
+        await ImportAsync(0, Lines("apps/blog/Name=b", $"apps/shop/Db/Key={other}"));
+    }
+
+    [Fact]
+    public async Task A_copy_of_etcd_spares_the_keys_whose_lease_is_not_from_there()
+    {
+        await using var source = await ServedNode.StartAsync();
+        string[] copy = ["import", "--from-etcd", source.Address, "--overwrite", "-s", served.Address, "--timeout", "60"];
+        await source.Node.PutExpiringAsync("released", "1", TimeSpan.FromHours(1));
+        Assert.Equal(0, (await CommandRun.OfAsync(copy)).Exit);
+        await source.Node.DeleteAsync("released");
+        await Node.PutExpiringAsync("held", "own", TimeSpan.FromHours(1));
+
+        Assert.Equal((0, "held=own"), ((await CommandRun.OfAsync(copy)).Exit, await ContentAsync()));
+        await source.Node.PutAsync("held", "theirs");
+        Assert.Equal((4, "held=own"), ((await CommandRun.OfAsync(copy)).Exit, await ContentAsync()));
     }
 
     [Fact]
@@ -90,14 +120,15 @@ public sealed class ImportCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>,
         await using var source = await BackedUpNode.StartAsync();
         await using var held = await source.Node.Locks.AcquireAsync("deploy");
         await source.Node.PutExpiringAsync("session", "ann", TimeSpan.FromHours(1));
+        await source.Node.PutExpiringAsync("job.cooldown", "web1:4711", TimeSpan.FromHours(1));
         await source.Node.PutAsync("seen/3f2a9c1b0d4e5", "");
         await source.CompactAsync();
         Assert.Equal(0, (await CommandRun.OfAsync(["backup", "export", source.Backup, file])).Exit);
         var ofBackup = await File.ReadAllTextAsync(file);
 
-        Assert.Contains("without 1 key of a lock", (await source.RunAsync(0, "export", file)).Errors, StringComparison.Ordinal);
+        Assert.Contains("without 2 keys of", (await source.RunAsync(0, "export", file)).Errors, StringComparison.Ordinal);
         Assert.Equal(ofBackup, await File.ReadAllTextAsync(file));
-        await ImportAsync(0, ofBackup);
+        await ImportAsync(0, ofBackup + """{"key":"job.cooldown","value":"web1:4711","ttl":600}""");
         Assert.Equal("other= seen/3f2a9c1b0d4e5= session=ann", await ContentAsync());
         Assert.Equal(3600, (await Node.LeaseAsync((await Node.GetAsync("session"))!.Lease)).GrantedTtlSeconds);
     }

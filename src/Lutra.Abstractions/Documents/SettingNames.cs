@@ -29,6 +29,10 @@ internal static class SettingNames
     public static string Variable(string path) => string.Concat(Configuration(path).Replace(":", "__", StringComparison.Ordinal)
         .Select(static each => char.IsLetterOrDigit(each) || each == '.' ? each : '_'));
 
+    /// <summary>Equal for all spellings of a name, if case is ignored. Symbols stay, because they tell data apart.</summary>
+    public static string Spelling(string path) =>
+        Configuration(path).Replace(":", "__", StringComparison.Ordinal).Replace('-', '_').Replace(' ', '_');
+
     /// <summary>Double underscores separate names, except in a variable such as <c>__NAME</c>, where one would be empty.</summary>
     public static string PathOfVariable(string variable)
     {

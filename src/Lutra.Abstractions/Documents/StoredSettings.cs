@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
-using Lutra.Abstractions.Coordination;
 
 namespace Lutra.Abstractions.Documents;
 
@@ -69,8 +68,7 @@ internal sealed class StoredSettings
         var key = candidate.Key.Span;
         var name = key[(key.LastIndexOf((byte)'/') + 1)..];
         var isFolderMarker = name.IsEmpty && candidate.Value.IsEmpty;
-        var isCooldown = candidate.Lease != 0 && name.EndsWith(".cooldown"u8);
-        return !isFolderMarker && !isCooldown && !LockQueue.IsEntry(name, candidate.Lease) && !ServiceKeys.Contains(candidate);
+        return !isFolderMarker && !KeyClassifier.IsOfLock(candidate) && !ServiceKeys.Contains(candidate);
     }
 
     /// <exception cref="LutraException">An environment variable cannot have the value of this key.</exception>

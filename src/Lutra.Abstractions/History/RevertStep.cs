@@ -14,9 +14,9 @@ internal readonly record struct RevertStep(KeyDifference Difference, UndoAction 
         ? left is null && right is null
         : left.Lease == right.Lease && left.Value.Span.SequenceEqual(right.Value.Span);
 
-    /// <summary>Whether a revert would take a key from the owner of its lease, or revive the entry of a lock.</summary>
+    /// <summary>Whether a revert would take a key from the owner of its lease, or revive a key of a lock.</summary>
     public static bool IsOwned(KeyDifference difference) =>
-        difference.After is { Lease: not 0 } || KeyClassifier.IsLockEntry(difference.Before);
+        difference.After is { Lease: not 0 } || KeyClassifier.IsOfLock(difference.Before);
 
     /// <summary>
     /// Decides a step of a revert. Any later write wins, even one of the same value. An owned key counts as changed since, which is an

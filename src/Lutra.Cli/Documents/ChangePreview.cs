@@ -58,21 +58,22 @@ internal static class ChangePreview
             : $"{counts['+']} to create, {counts['~']} to change, {counts['-']} to delete; {unchanged} unchanged.");
     }
 
-    public static JsonObject JsonOf(IEnumerable<PreviewedChange> changes, int unchanged, Revision revision, bool isApplied) => new()
+    public static JsonObject JsonOf(
+        IEnumerable<PreviewedChange> changes, int unchanged, Revision revision, bool isApplied, bool showsValues) => new()
     {
         ["revision"] = revision.Value,
         ["applied"] = isApplied,
         ["unchanged"] = unchanged,
-        ["changes"] = new JsonArray([.. changes.Select(change => JsonOf(DiffView.Masked(change.Versions!, change.MaskedNames)))]),
+        ["changes"] = new JsonArray([.. changes.Select(each => JsonOf(DiffView.Masked(each.Versions!, each.MaskedNames), showsValues))]),
     };
 
-    private static JsonObject JsonOf(KeyDifference change)
+    private static JsonObject JsonOf(KeyDifference change, bool showsValues)
     {
-        var json = new JsonObject();
+        var json = new JsonObject { ["type"] = ResultWriter.TypeOf(change) };
         ResultWriter.Bytes(json, "key", change.Key);
-        if (change.Before is { } before)
+        if (showsValues && change.Before is { } before)
             ResultWriter.Bytes(json, "before", before.Value);
-        if (change.After is { } after)
+        if (showsValues && change.After is { } after)
             ResultWriter.Bytes(json, "after", after.Value);
         return json;
     }

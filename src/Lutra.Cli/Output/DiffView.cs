@@ -41,7 +41,7 @@ internal sealed class DiffView(DiffLimits limits, int keysInDetail, string? opti
     /// <param name="names">The names that decide whether it is masked, a line for each; null shows secrets.</param>
     public static KeyValue Masked(KeyValue key, string? names) => Console.IsOutputRedirected || names is null ? key : Hide(key, names);
 
-    /// <summary>A change as the JSON of a preview has it: also in a pipe, with its secrets masked.</summary>
+    /// <summary>A change as the JSON or plain output of a preview has it, with its secrets masked.</summary>
     /// <inheritdoc cref="Masked(KeyValue, string?)" path="/param"/>
     public static KeyDifference Masked(KeyDifference change, string? names)
     {

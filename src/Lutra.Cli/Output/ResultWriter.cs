@@ -69,6 +69,9 @@ internal sealed class ResultWriter(OutputFormat asked)
         return json;
     }
 
+    public static string TypeOf(KeyDifference difference) =>
+        difference.Before is null ? "created" : difference.After is null ? "deleted" : "changed";
+
     /// <summary>Writes a table, or lines with tabs between the cells.</summary>
     public void CompactRows(IReadOnlyList<string> columns, IEnumerable<IReadOnlyList<string>> rows)
     {

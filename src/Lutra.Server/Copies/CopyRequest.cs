@@ -21,13 +21,15 @@ internal sealed record CopyRequest(ReadOnlyMemory<byte> From, ReadOnlyMemory<byt
 
     /// <summary>
     /// The folder whose settings a copy adds to, which leaves out the names that both sides end with: <c>prod/</c> for a copy of
-    /// <c>staging/Mail/</c> to <c>prod/Mail/</c>. A move takes its settings along, so it has no wider folder than its destination's.
+    /// <c>staging/Mail/</c> to <c>prod/Mail/</c>. A move takes its settings along, and so does a copy into or out of a folder such
+    /// as <c>archive/</c>, where one name ends with the other. These have no wider folder than their destination's.
     /// </summary>
     public string SettingsFolder()
     {
         var (from, to) = (Encoding.UTF8.GetString(From.Span), TargetText);
         var ends = Enumerable.Range(1, to.Length).Where(end => to[end - 1] is '/' or ':').ToList();
-        return to[..ends.FirstOrDefault(end => !Moves && from.EndsWith(to[(end - 1)..], StringComparison.Ordinal), ends.LastOrDefault())];
+        var isAlone = Moves || $"/{to}".EndsWith($"/{from}", StringComparison.Ordinal) || from.EndsWith($"/{to}", StringComparison.Ordinal);
+        return to[..ends.FirstOrDefault(end => !isAlone && from.EndsWith(to[(end - 1)..], StringComparison.Ordinal), ends.LastOrDefault())];
     }
 
     /// <summary>Why this cannot be done, whatever the store holds; null if it can.</summary>

@@ -17,12 +17,12 @@ internal sealed class Exporter(Func<long, CancellationToken, Task<long?>> findTt
 
     public long Written { get; private set; }
 
-    /// <summary>The entries of locks, and the keys whose lease has ended since the exported revision.</summary>
+    /// <summary>The keys of locks, and the keys whose lease has ended since the exported revision.</summary>
     public long LeftOut { get; private set; }
 
     public async Task WriteAsync(IReadOnlyList<KeyValue> page, TextWriter output, CancellationToken cancellationToken)
     {
-        KeyValue[] keys = [.. page.Where(key => !KeyClassifier.IsLockEntry(key))];
+        KeyValue[] keys = [.. page.Where(key => !KeyClassifier.IsOfLock(key))];
         var seconds = new Dictionary<long, long?> { [0] = 0 };
         foreach (var leases in keys.Select(key => key.Lease).Except([0]).Chunk(LeasesAtOnce))
         {

@@ -33,6 +33,7 @@ internal sealed class ImportFilter
         var leftOut = (kind, line) switch
         {
             (KeyKind.LockEntry, _) => locks,
+            (_, { TtlSeconds: > 0 }) when KeyClassifier.IsNameOfCooldown(key.Span) => locks,
             (_, { TtlSeconds: null, Lease: null }) when KeyClassifier.LooksLikeLock(key.Span, value.Span) => lookalikes,
             (_, { TtlSeconds: null, Lease: not (null or 0) }) => expiring,
             _ => null,

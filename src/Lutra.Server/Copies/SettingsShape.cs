@@ -36,13 +36,13 @@ internal sealed class SettingsShape
             else if (node is { IsValue: true, Children.Count: 0 } or { IsListInSource: true })
                 return Shape;
             else
-                return added.Add(SettingNames.Variable(name)) || ChangeReview.HasTwoSpellings(name) ? null : Spelling;
+                return added.Add(SettingNames.Spelling(name)) || ChangeReview.HasTwoSpellings(name) ? null : Spelling;
         }
 
         return !node.IsValue ? Shape : ChangeReview.HasTwoSpellings(name) ? null : Spelling;
     }
 
-    private string[] PartsOf(string name) => SettingNames.Variable(name[folderLength..]).Split("__", SettingsNode.DepthMax);
+    private string[] PartsOf(string name) => SettingNames.Spelling(name[folderLength..]).Split("__", SettingsNode.DepthMax);
 
     private sealed class Node
     {

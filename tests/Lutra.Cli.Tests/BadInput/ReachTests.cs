@@ -62,6 +62,33 @@ public sealed class ReachTests : IAsyncLifetime
         Assert.Equal(keysLeft, await served.Node.ListAsync("").CountAsync());
     }
 
+    [Theory]
+    [InlineData("txn then 'del-prefix shop'", 6)]
+    [InlineData("txn then 'del-prefix shop' --beyond-folder", 4)]
+    [InlineData("txn --beyond-folder then 'del-prefix shop'", 4)]
+    public async Task The_prompt_takes_the_option_that_it_advises(string line, int keysLeft)
+    {
+        using var shell = LutraProcess.Start("shell", "-s", served.Address, "--timeout", "60");
+        await shell.WriteAsync($"{line}\n");
+        shell.EndInput();
+        await shell.ExitedAsync(TimeSpan.FromMinutes(2));
+        Assert.Equal(keysLeft, await served.Node.ListAsync("").CountAsync());
+    }
+
+    [Theory]
+    [InlineData("watch tmp1", "none")]
+    [InlineData("watch tmp1 --pass-user", "ann:hunter2")]
+    [InlineData("lock job", "ann:hunter2")]
+    public async Task A_program_that_is_given_settings_gets_our_login_only_on_request(string command, string expected)
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "It needs a shell.");
+        using var job = LutraProcess.Under(
+            ["env", "LUTRA_USER=ann:hunter2"],
+            [.. command.Split(' '), "-s", served.Address, "--", "sh", "-c", "echo user=${LUTRA_USER-none}"]);
+        await job.UntilOutputAsync("user=");
+        Assert.Contains($"user={expected}", job.Output, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_revert_sees_the_keys_that_no_longer_exist()
     {

@@ -40,7 +40,8 @@ public sealed class CopyTests(KeyPairs keys) : IClassFixture<KeyPairs>, IAsyncLi
 
     [Theory]
     [InlineData("mv a/ c/ --dry-run --yes", 0, "+ c/x\n+ c/y\n- a/x\n- a/y\n2 to create")]
-    [InlineData("cp a/x c --dry-run -o json", 0, """{"key":"c","after":"one"}""")]
+    [InlineData("cp a/x c --dry-run -o json --show-values", 0, """{"type":"created","key":"c","after":"one"}""")]
+    [InlineData("cp a/x c --dry-run -o json --show-values=false", 0, """{"type":"created","key":"c"}""")]
     [InlineData("mv a/ c/", 1, "--yes")]
     [InlineData("mv a/ b/ --yes", 4, "--overwrite")]
     [InlineData("mv a/ b/ --only-missing --yes", 2, "A move would delete")]
@@ -129,6 +130,7 @@ public sealed class CopyTests(KeyPairs keys) : IClassFixture<KeyPairs>, IAsyncLi
     [InlineData("Replicas/0 Hosts Cache", "Cache/Host Hosts/0 Replicas", "Cache/Host Hosts/0 Replicas")]
     [InlineData("Hosts/main", "Hosts/0 Hosts/1", "Hosts/0 Hosts/1")]
     [InlineData("log_level db/host HTTP_PROXY", "Db/Host a-b a_b http_proxy log-level", "Db/Host a_b log-level")]
+    [InlineData("Currency/$", "Currency/£ Currency/€", "")]
     [InlineData("Users/17 Codes/0 Codes/other Mail Mail/Host", "Codes/404 Mail/Port Users/18", "")]
     public async Task Missing_keys_that_would_change_what_the_settings_mean_are_named_and_left_out(string prod, string staging, string left)
     {
@@ -153,14 +155,26 @@ public sealed class CopyTests(KeyPairs keys) : IClassFixture<KeyPairs>, IAsyncLi
     [InlineData("cp staging/ b/ --only-missing", 2)]
     [InlineData("cp staging/ prod/ --allow other-key", 0)]
     [InlineData("cp staging/ empty/ --only-missing", 0)]
+    [InlineData("cp staging/Sms/ prod/staging/Sms/", 0)]
     [InlineData("mv prod/Db/Key prod/Mail/Key", 0)]
     [InlineData("mv staging/Sms/Key staging/Sms/KEY", 0)]
     public async Task A_secret_is_not_copied_to_readers_that_have_no_secret_for_its_key(string line, int exit)
     {
         await Node.PutAsync("staging/Sms/Key", keys.Encrypt("1", "new.pub"));
         await Node.PutAsync("prod/Db/Key", keys.Encrypt("2"));
+        await Node.PutAsync("prod/staging/Crm/Key", keys.Encrypt("3"));
         await Node.PutAsync("prod/Mail/Host", "mail1");
         Assert.Contains(exit == 0 ? "undo" : "--allow other-key", await RunAsync(exit, $"{line} --yes"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_missing_keys_are_copied_once_the_target_has_its_own_value_of_a_new_secret()
+    {
+        await Node.PutAsync("a/Sms", keys.Encrypt("1", "new.pub"));
+        var refusal = await RunAsync(2, "cp a/ b/ --only-missing --yes");
+        Assert.Contains("Put a value there that is encrypted for their key", refusal, StringComparison.Ordinal);
+        await Node.PutAsync("b/Sms", keys.Encrypt("2"));
+        Assert.Contains("1 to create", await RunAsync(0, "cp a/ b/ --only-missing --yes"), StringComparison.Ordinal);
     }
 
     [Fact]

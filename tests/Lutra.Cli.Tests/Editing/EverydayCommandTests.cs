@@ -67,15 +67,15 @@ public sealed class EverydayCommandTests : IAsyncLifetime
     public async Task A_preview_outside_a_terminal_has_values_only_on_request(string command)
     {
         Assert.SkipUnless(Console.IsOutputRedirected, "The tests run in a terminal.");
-        await Node.PutAsync("shop/Password", "hunter1");
-        await Node.PutAsync("shop/Password", "hunter2");
-        await File.WriteAllTextAsync(file, "Token: hunter3");
+        await Node.PutAsync("shop/Headers", "hunter1");
+        await Node.PutAsync("shop/Headers", "hunter2");
+        await File.WriteAllTextAsync(file, "Webhook: hunter3");
         Assert.Contains("hunter", await RunAsync(0, $"{command} --dry-run --show-values"), StringComparison.Ordinal);
         Assert.Contains("hunter", await RunAsync(0, $"{command} --dry-run --show-values -o json"), StringComparison.Ordinal);
-        foreach (var mode in (string[])["--dry-run", "--dry-run -o json", "--yes"])
+        foreach (var mode in (string[])["--dry-run", "--dry-run -o json", "--yes -o json"])
         {
             var preview = await RunAsync(0, $"{command} {mode}");
-            Assert.Contains("shop/Password", preview, StringComparison.Ordinal);
+            Assert.Contains("shop/Headers", preview, StringComparison.Ordinal);
             Assert.DoesNotContain("hunter", preview, StringComparison.Ordinal);
         }
     }
@@ -187,7 +187,7 @@ public sealed class EverydayCommandTests : IAsyncLifetime
         Assert.SkipUnless(Console.IsOutputRedirected, "The tests run in a terminal.");
         await Node.PutAsync("shop/Password", "hunter1");
         await Node.PutAsync("shop/Db", "lutra:jwe:a");
-        await File.WriteAllTextAsync(file, "Password: hunter2\nDb: hunter3");
+        await File.WriteAllTextAsync(file, "Password: hunter2\nDb: hunter3\nWebhook: hunter4");
         var said = await RunAsync(0, $"diff FILE --prefix shop/ {options}");
         Assert.Contains("shop/Password", said, StringComparison.Ordinal);
         Assert.Equal(prints, said.Contains("hunter", StringComparison.Ordinal));

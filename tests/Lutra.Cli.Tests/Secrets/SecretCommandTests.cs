@@ -118,8 +118,14 @@ public sealed class SecretCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>
         var mixed = await ApplyAsync(2, $"Db: {{P: '{other}', Q: '{secret}'}}", "--yes --allow plain-text");
         Assert.Matches("Line 1: 'shop/Db/P' is encrypted for a key(?s:.*)--allow other-key", mixed);
 
+        // The file of another environment changes more than its secrets.
+        foreach (var more in (string[])["Host: b", $"New: '{other}'"])
+            await ApplyAsync(2, $"Db: {{P: '{other}', Q: '{other}', {more}}}", "--yes");
+        await ApplyAsync(2, $"Db: {{P: '{other}', Q: '{other}'}}", "--yes --prune");
+
         // The secrets that are in no file follow in a second step.
-        await ApplyAsync(0, $"Db: {{P: '{other}', Q: '{other}'}}", "--yes");
+        var rotation = await ApplyAsync(0, $"Db: {{P: '{other}', Q: '{other}'}}", "--yes");
+        Assert.Contains($"rotates the secrets to the key '{SecretForm.KeyIdOf(other)}'", rotation, StringComparison.Ordinal);
         await ApplyAsync(0, $"Db: {{P: '{other}', Q: '{other}', R: '{other}'}}", "--yes");
         await ApplyAsync(2, "Db: {P: hunter2}", "--yes --allow plain");
         await ApplyAsync(0, "Db: {P: hunter2}", "--yes --allow other-key,plain-text");

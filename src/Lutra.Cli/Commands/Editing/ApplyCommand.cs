@@ -88,7 +88,7 @@ internal sealed class ApplyCommand : ClientCommand
         if (writes)
             await text.WriteLineAsync($"Applied as revision {revision}.{advice}");
         if (writer.IsJson)
-            ResultWriter.Json(ChangePreview.JsonOf(changes, plan.Unchanged, revision, writes));
+            ResultWriter.Json(ChangePreview.JsonOf(changes, plan.Unchanged, revision, writes, showValues.Of(parsed)));
         return ExitCode.Ok;
     }
 
@@ -113,6 +113,8 @@ internal sealed class ApplyCommand : ClientCommand
 
     private static IEnumerable<string> NotesOf(SettingsPreview plan, SettingsDocument document, bool canUndo)
     {
+        if (plan.Review.RotatesTo is { } id)
+            yield return $"this rotates the secrets to the key {SettingNames.Quote(id)}. Their readers need its private key.";
         KeyValue[] puts = [.. plan.Changes.Select(each => each.After).OfType<KeyValue>()];
         if (Describe(puts.Where(each => each.KeyText().Contains(SettingNames.EscapedSlash, StringComparison.Ordinal))) is { } escaped)
             yield return $"a / within a name is {SettingNames.EscapedSlash} in its key and in .NET's configuration: {escaped}.";

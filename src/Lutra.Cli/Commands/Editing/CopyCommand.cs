@@ -95,7 +95,7 @@ internal sealed class CopyCommand : ClientCommand
             await text.WriteLineAsync($"{(moves ? "Moved" : "Copied")} as revision {revision}.{advice}");
         if (writer.IsJson)
         {
-            var json = ChangePreview.JsonOf(changes, plan.Unchanged, revision, writes);
+            var json = ChangePreview.JsonOf(changes, plan.Unchanged, revision, writes, showValues.Of(parsed));
             if (request.OnlyMissing)
                 json["left_out"] = new JsonArray([.. plan.LeftOut.Select(name => (JsonNode)name)]);
             ResultWriter.Json(json);

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Diagnostics;
-using Lutra.Cli.Client;
 using Lutra.Cli.Commands.Programs.Rollouts;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
@@ -24,11 +23,7 @@ internal sealed class RunCommand : JobCommand
         HelpName = "FILE",
     };
 
-    private readonly Option<bool> passUser = new("--pass-user")
-    {
-        Description = $"Let the program inherit {ClientUserFlag.UserVariable}, with its password",
-    };
-
+    private readonly PassUserOption passUser = new();
     private readonly RolloutFlags rollout = new();
 
     private RunCommand()
@@ -49,9 +44,7 @@ internal sealed class RunCommand : JobCommand
     protected override Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
-        // The client has read it.
-        if (!parsed.GetValue(passUser))
-            Environment.SetEnvironmentVariable(ClientUserFlag.UserVariable, null);
+        passUser.Apply(parsed);
         var environment = settings.Of(client, parsed);
         var graceTime = parsed.GetValue(grace) ?? JobOptions.DefaultGrace;
         if (graceTime < TimeSpan.Zero)

@@ -16,6 +16,7 @@ internal sealed class WatchCommand : JobCommand
     private readonly Option<bool> noPuts = new("--no-puts") { Description = "Do not show puts" };
     private readonly Option<bool> noDeletes = new("--no-deletes") { Description = "Do not show deletions" };
     private readonly WatchInputOptions input = new();
+    private readonly PassUserOption passUser = new();
 
     private WatchCommand()
         : base("watch", "Prints changes of keys, or runs a command after them")
@@ -28,6 +29,7 @@ internal sealed class WatchCommand : JobCommand
         Add(noPuts);
         Add(noDeletes);
         Array.ForEach(input.All, Add);
+        Add(passUser);
     }
 
     public static Command Create() => new WatchCommand();
@@ -41,12 +43,13 @@ internal sealed class WatchCommand : JobCommand
         {
             Refuse(parsed, "cannot be combined with a command", [.. keys.Bounds, at, previous, noPuts, noDeletes]);
             keys.RefuseEmpty(parsed);
+            passUser.Apply(parsed);
             var isPrefix = !range.IsSingleKey;
             var job = new WatchJob(client, keys.KeyOf(parsed) ?? keys.PrefixOf(parsed)!, isPrefix, input.Of(parsed, isPrefix));
             return await SuperviseAsync(parsed, "KEY", job.RunAsync);
         }
 
-        Refuse(parsed, "needs a command after --", input.All);
+        Refuse(parsed, "needs a command after --", [.. input.All, passUser]);
         var first = await at.Of(parsed).FirstChangeAsync(client.History, default, cancellationToken);
         var watch = new WatchOperation(range, first, parsed.GetValue(previous), parsed.GetValue(noPuts), parsed.GetValue(noDeletes));
         _ = FreezeProbe.RunAsync(client, ClientFailures.Of(client).Watches, cancellationToken);

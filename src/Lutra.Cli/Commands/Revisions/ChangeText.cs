@@ -12,9 +12,6 @@ internal static class ChangeText
 
     public static string TypeOf(KeyChange change) => HistoryNames.Types[(int)change.Kind];
 
-    public static string TypeOf(KeyDifference difference) =>
-        difference.Before is null ? "created" : difference.After is null ? "deleted" : "changed";
-
     /// <summary>Follows a value in a table; empty without a lease.</summary>
     public static string LeaseNote(KeyValue? version) => version is { Lease: not 0 } ? $"  (lease {version.Lease})" : "";
 
@@ -45,7 +42,7 @@ internal static class ChangeText
         return $"{ResultWriter.Text(value[..end])}... ({version.Value.Length} bytes)";
     }
 
-    public static JsonObject Json(KeyChange change)
+    public static JsonObject Json(KeyChange change, bool withValues = true)
     {
         var json = new JsonObject { ["revision"] = change.Revision.Value };
         if (change.Time is { } time)
@@ -53,19 +50,19 @@ internal static class ChangeText
         if (change.User is { } user)
             json["user"] = user;
         json["type"] = TypeOf(change);
-        json["kv"] = ResultWriter.Json(change.Current, withValue: change.Kind == ChangeKind.Put);
+        json["kv"] = ResultWriter.Json(change.Current, withValues && change.Kind == ChangeKind.Put);
         if (change.Previous is { } previous)
-            json["previous"] = ResultWriter.Json(previous);
+            json["previous"] = ResultWriter.Json(previous, withValues);
         return json;
     }
 
-    public static JsonObject Json(KeyDifference difference)
+    public static JsonObject Json(KeyDifference difference, bool withValues = true)
     {
-        var json = new JsonObject { ["type"] = TypeOf(difference) };
+        var json = new JsonObject { ["type"] = ResultWriter.TypeOf(difference) };
         if (difference.Before is { } before)
-            json["before"] = ResultWriter.Json(before);
+            json["before"] = ResultWriter.Json(before, withValues);
         if (difference.After is { } after)
-            json["after"] = ResultWriter.Json(after);
+            json["after"] = ResultWriter.Json(after, withValues);
         return json;
     }
 }

@@ -104,8 +104,8 @@ internal sealed class DiffCommand : ClientCommand
         var at = await to.Of(parsed).ResolveAsync(client.History, options, cancellationToken);
         var stored = await StoredSettings.ReadAsync(client, prefix, options, at, cancellationToken);
         var plan = new SettingsPlan(stored, document, prunes: false);
-        if (!writer.IsJson && !showValues.Of(parsed) && !parsed.GetValue(patch))
-            plan.Changes.ToList().ForEach(each => Console.Out.WriteLine($"{ChangeText.TypeOf(each)}\t{ResultWriter.Text(each.Key.Span)}"));
+        if (!showValues.Of(parsed) && !parsed.GetValue(patch))
+            plan.Changes.ToList().ForEach(each => Console.Out.WriteLine(WithoutValues(each)));
         else if (showValues.Masks(parsed) && !writer.IsTable)
             Write([.. plan.Changes.Select(each => DiffView.Masked(each, NameOf(each)))], parsed, writer, view: null);
         else
@@ -119,6 +119,10 @@ internal sealed class DiffCommand : ClientCommand
         if (writer.IsTable)
             ErrorOutput.Hint($"lutra apply would change {Plural.Of(plan.Changes.Count, "key")}; {plan.Kept.Count} not in the file.");
         return ExitCode.Ok;
+
+        string WithoutValues(KeyDifference change) => writer.IsJson
+            ? ChangeText.Json(change, withValues: false).ToJsonString()
+            : $"{ResultWriter.TypeOf(change)}\t{ResultWriter.Text(change.Key.Span)}";
 
         string NameOf(KeyDifference change) => SecretMask.NameWithin(stored.Prefix, (change.After ?? change.Before)!.KeyText());
     }
@@ -178,7 +182,7 @@ internal sealed class DiffCommand : ClientCommand
         if (writer.IsTable)
         {
             foreach (var each in differences)
-                WriteRow($"{ChangeText.TypeOf(each)}  {ResultWriter.Text(each.Key.Span)}", each, view);
+                WriteRow($"{ResultWriter.TypeOf(each)}  {ResultWriter.Text(each.Key.Span)}", each, view);
         }
         else if (differences.Count > 0)
         {
@@ -193,7 +197,7 @@ internal sealed class DiffCommand : ClientCommand
         var (before, after) = difference;
         var key = ResultWriter.Text(difference.Key.Span);
         var columns = parsed.GetValue(leases) ? ChangeText.LeaseColumn(before) + ChangeText.LeaseColumn(after) : "";
-        return $"{ChangeText.TypeOf(difference)}\t{key}\t{ChangeText.Whole(before)}\t{ChangeText.Whole(after)}{columns}";
+        return $"{ResultWriter.TypeOf(difference)}\t{key}\t{ChangeText.Whole(before)}\t{ChangeText.Whole(after)}{columns}";
     }
 
     private static void WriteRow(string heading, KeyDifference difference, DiffView? view)

@@ -40,9 +40,9 @@ internal sealed class RangeReversal : Reversal<KeyRevert>
 
     protected override bool IsOwned(KeyRevert revert) => revert.Action == UndoAction.ChangedSince && RevertStep.IsOwned(revert.Difference);
 
-    protected override JsonObject JsonOf(KeyRevert item, KeyDifference shown)
+    protected override JsonObject JsonOf(KeyRevert item, KeyDifference shown, bool withValues)
     {
-        var json = ChangeText.Json(shown);
+        var json = ChangeText.Json(shown, withValues);
         json["action"] = HistoryNames.UndoActions[(int)item.Action];
         return json;
     }

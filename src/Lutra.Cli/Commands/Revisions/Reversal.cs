@@ -33,7 +33,7 @@ internal abstract class Reversal<T>
             return plan.ExitCode;
         if (!choices.IsConfirmed && !await Confirmation.AskAsync(Question, cancellationToken))
             return ExitCode.Error;
-        var done = await WriteAsync(plan.Keys, isJson, choices.Masks, cancellationToken);
+        var done = await WriteAsync(plan.Keys, isJson, choices, cancellationToken);
         foreach (var line in done.Summary(Words, AdviceFor, isDone: true))
             await text.WriteLineAsync(line);
         return done.ExitCode;
@@ -47,7 +47,7 @@ internal abstract class Reversal<T>
     protected virtual bool IsOwned(KeyRevert revert) => false;
 
     /// <param name="shown">Its versions, with the values to print.</param>
-    protected abstract JsonObject JsonOf(T item, KeyDifference shown);
+    protected abstract JsonObject JsonOf(T item, KeyDifference shown, bool withValues);
 
     protected abstract string Heading(T first);
 
@@ -73,7 +73,7 @@ internal abstract class Reversal<T>
                 shown++;
                 var name = choices.Masks ? (revert.Difference.After ?? revert.Difference.Before)?.KeyText() : null;
                 if (choices.IsDryRun && isJson)
-                    Console.Out.WriteLine(JsonLine(item, choices.Masks));
+                    Console.Out.WriteLine(JsonLine(item, choices));
                 else if (!TryWriteDiff(view, plan, revert, name))
                     text.WriteLine(plan.Line(revert, choices.ShowsValues, name));
             }
@@ -93,10 +93,11 @@ internal abstract class Reversal<T>
         view is not null && revert is { Action: UndoAction.Restore or UndoAction.RestoreWithoutLease, StateMachine: null }
         && view.TryWrite(plan.Line(revert, showsValue: false, maskedName), maskedName, revert.Difference.After, revert.Difference.Before);
 
-    private string JsonLine(T item, bool masks)
+    private string JsonLine(T item, ReversalChoices choices)
     {
         var difference = RevertOf(item).Difference;
-        var json = JsonOf(item, DiffView.Masked(difference, masks ? (difference.After ?? difference.Before)?.KeyText() : null));
+        var shown = DiffView.Masked(difference, choices.Masks ? (difference.After ?? difference.Before)?.KeyText() : null);
+        var json = JsonOf(item, shown, choices.ShowsValues);
         if (RevertOf(item).StateMachine is { } machine)
             json["state_machine"] = machine;
         return json.ToJsonString();
@@ -113,7 +114,7 @@ internal abstract class Reversal<T>
         }
     }
 
-    private async Task<RevertTally> WriteAsync(long keys, bool isJson, bool masks, CancellationToken cancellationToken)
+    private async Task<RevertTally> WriteAsync(long keys, bool isJson, ReversalChoices choices, CancellationToken cancellationToken)
     {
         var done = new RevertTally(IsOwned);
         try
@@ -123,7 +124,7 @@ internal abstract class Reversal<T>
                 await RunPassAsync(isDryRun: false, done, item =>
                 {
                     if (isJson)
-                        Console.Out.WriteLine(JsonLine(item, masks));
+                        Console.Out.WriteLine(JsonLine(item, choices));
                     moved(done.Keys);
                 }, cancellationToken);
                 return done;

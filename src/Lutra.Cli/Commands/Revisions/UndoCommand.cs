@@ -66,9 +66,10 @@ internal sealed class UndoCommand : ClientCommand
 
         protected override string AdviceFor(string machine) => MachineRevert.Advice(machine, request.Revision.Value - 1);
 
-        protected override JsonObject JsonOf(KeyUndo item, KeyDifference shown)
+        protected override JsonObject JsonOf(KeyUndo item, KeyDifference shown, bool withValues)
         {
-            var json = ChangeText.Json(item.Change with { Previous = shown.Before, Current = shown.After ?? item.Change.Current });
+            var change = item.Change with { Previous = shown.Before, Current = shown.After ?? item.Change.Current };
+            var json = ChangeText.Json(change, withValues);
             json["undo"] = HistoryNames.UndoActions[(int)item.Action];
             return json;
         }

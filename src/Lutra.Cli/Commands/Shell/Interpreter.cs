@@ -112,7 +112,11 @@ internal sealed class Interpreter
     private bool HasOption(Verb verb, List<string> words, string line)
     {
         if (!verb.TakesKeys)
-            return commands is not null && verb.Names[0] is "status" or "txn" && words is [_, ['-', ..], ..];
+        {
+            return commands is not null && verb.Names[0] is "status" or "txn"
+                && words.Skip(1).FirstOrDefault(static word => word != BeyondFolderOption.Flag) is ['-', ..];
+        }
+
         var word = WordSplitter.Next(line, 0);
         for (var at = 1; at < words.Count; at++)
         {

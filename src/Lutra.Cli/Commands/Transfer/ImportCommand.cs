@@ -116,12 +116,13 @@ internal sealed class ImportCommand : ClientCommand
     private static ExitCode Report(ImportPass pass, string verb, bool isOnlyMissing)
     {
         var meanwhile = isOnlyMissing ? null : pass.Differing.Sentence("Keys that somebody wrote during the import keep their value");
-        string?[] notes = [.. pass.Filter.Notes, pass.Leased.Sentence("Keys with a lease keep their owner's value"), meanwhile];
+        string?[] notes = [.. pass.Filter.Notes, pass.Leased.Sentence(ImportPass.LeasedNote), meanwhile];
         foreach (var note in notes.OfType<string>())
             ErrorOutput.Note(note);
         var replacing = pass.Replaced > 0 ? $", replacing {pass.Replaced}" : "";
         var existing = pass.Equal + pass.Leased.Count + pass.Differing.Count is > 0 and var kept ? $", not counting {kept} that exist" : "";
         ErrorOutput.Hint($"{verb}{Plural.Of(pass.Created + pass.Replaced, "key")}{replacing}{existing}.");
-        return meanwhile is not null || pass.Filter.HasStateMachines ? ExitCode.CompareFailed : ExitCode.Ok;
+        var skips = !isOnlyMissing && pass.Leased.Count + pass.Differing.Count > 0;
+        return skips || pass.Filter.HasStateMachines ? ExitCode.CompareFailed : ExitCode.Ok;
     }
 }

@@ -9,6 +9,9 @@ namespace Lutra.Cli.Commands.Transfer;
 /// <param name="review">Null: it writes.</param>
 internal sealed class ImportPass(ILutraClient client, bool overwrites, ImportReview? review)
 {
+    public const string LeasedNote = "Keys with a lease keep their owner's value";
+
+    private const int UndecidedMax = 100_000;
     private const int BatchKeysMax = 100;
     private const int BatchBytesMax = 512 * 1024;
     private const int AttemptsMax = 10;
@@ -17,6 +20,9 @@ internal sealed class ImportPass(ILutraClient client, bool overwrites, ImportRev
 
     // The revisions of its own writes. Of a key that the file has twice, the last value counts.
     private readonly HashSet<Revision> written = [];
+
+    // The keys that differ, unless a later line has their stored value.
+    private readonly HashSet<string> undecided = new(StringComparer.Ordinal);
     private long batchBytes;
 
     private enum Outcome
@@ -70,6 +76,8 @@ internal sealed class ImportPass(ILutraClient client, bool overwrites, ImportRev
             }
 
             await FlushAsync(cancellationToken);
+            foreach (var name in undecided)
+                Differing.Add(Convert.FromHexString(name));
             return this;
         }
         catch (ImportException fault)
@@ -134,12 +142,16 @@ internal sealed class ImportPass(ILutraClient client, bool overwrites, ImportRev
     {
         var isWrite = outcome is Outcome.Created or Outcome.Replaced;
         review?.Add(stored, isWrite ? new KeyValue(line.Put.Key, line.Put.Value, default, default, Version: 1) : null, line.Line);
+        var name = Convert.ToHexString(line.Put.Key.Span);
+        undecided.Remove(name);
         if (outcome == Outcome.Created)
             Created++;
         else if (outcome == Outcome.Replaced)
             Replaced++;
         else if (outcome == Outcome.Equal)
             Equal++;
+        else if (outcome == Outcome.Differing && undecided.Count < UndecidedMax)
+            undecided.Add(name);
         else
             (outcome == Outcome.Leased ? Leased : Differing).Add(line.Put.Key.Span);
     }

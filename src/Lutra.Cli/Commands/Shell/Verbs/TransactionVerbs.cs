@@ -1,4 +1,5 @@
 using Lutra.Cli.Client;
+using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Commands.Shell.Verbs;
@@ -94,7 +95,7 @@ internal static class TransactionVerbs
         var then = new List<Operation>();
         var otherwise = new List<Operation>();
         var part = "";
-        foreach (var word in words)
+        foreach (var word in words.Where(static word => word != BeyondFolderOption.Flag))
         {
             if (word.ToLowerInvariant() is "if" or "then" or "else")
                 part = word.ToLowerInvariant();
@@ -109,7 +110,8 @@ internal static class TransactionVerbs
         }
 
         var transaction = new TransactionOperation([.. compares], [.. then], [.. otherwise]);
-        await TransactionParser.GuardFoldersAsync(shell.Client, transaction, stop);
+        if (!words.Contains(BeyondFolderOption.Flag))
+            await TransactionParser.GuardFoldersAsync(shell.Client, transaction, stop);
         var done = await shell.Client.TransactAsync(transaction, default, stop);
         shell.WriteLine(done.Succeeded ? "then" : "else");
         Show(shell, done);

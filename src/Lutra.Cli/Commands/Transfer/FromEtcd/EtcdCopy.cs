@@ -1,6 +1,7 @@
 using System.Text;
 using Lutra.Abstractions;
 using Lutra.Cli.Output;
+using Lutra.Server.Copies;
 
 namespace Lutra.Cli.Commands.Transfer.FromEtcd;
 
@@ -44,6 +45,11 @@ internal sealed class EtcdCopy(
     /// <summary>The number of keys whose leases expired during the copy.</summary>
     public long Expired { get; private set; }
 
+    /// <summary>The keys of etcd that are not copied, because the target has them with a lease of its own.</summary>
+    public KeyCount Leased { get; } = new();
+
+    public long Copied => Read - Expired - Leased.Count;
+
     /// <summary>
     /// Counts the keys of both sides. Throws <see cref="LutraException"/> if the target contains keys and must not be overwritten.
     /// </summary>
@@ -72,15 +78,23 @@ internal sealed class EtcdCopy(
         while (hasTheirs || hasOurs)
         {
             var order = !hasTheirs ? 1 : !hasOurs ? -1 : plan.TargetKey(theirs.Current.Key.Span).AsSpan().SequenceCompareTo(ours.Current.Key.Span);
-            if (order > 0)
-                await DeleteAsync(ours.Current.Key);
-            else if (order < 0 || !IsSame(theirs.Current, ours.Current))
-                await PutAsync(theirs.Current);
-            if (order <= 0)
+            if (order >= 0 && await HasOwnLeaseAsync(ours.Current))
             {
-                wanted.Add(plan.TargetKey(theirs.Current.Key.Span), theirs.Current.Value.Span, theirs.Current.Lease);
-                hasTheirs = await NextAsync(theirs, moved);
+                if (order == 0)
+                    Leased.Add(ours.Current.Key.Span);
             }
+            else if (order > 0)
+            {
+                await DeleteAsync(ours.Current.Key);
+            }
+            else
+            {
+                if (order < 0 || !IsSame(theirs.Current, ours.Current))
+                    await PutAsync(theirs.Current);
+                wanted.Add(plan.TargetKey(theirs.Current.Key.Span), theirs.Current.Value.Span, theirs.Current.Lease);
+            }
+            if (order <= 0)
+                hasTheirs = await NextAsync(theirs, moved);
             if (order >= 0)
                 hasOurs = await ours.MoveNextAsync();
         }
@@ -95,7 +109,8 @@ internal sealed class EtcdCopy(
         var at = (await target.RangeAsync(new RangeOperation(plan.TargetRange, CountOnly: true), default, cancellationToken)).Revision;
         await foreach (var each in KeysOf(target, plan.TargetRange, at))
         {
-            found.Add(each.Key.Span, each.Value.Span, each.Lease);
+            if (!await HasOwnLeaseAsync(each))
+                found.Add(each.Key.Span, each.Value.Span, each.Lease);
             moved(found.Keys + found.LeasedKeys);
         }
         if (!found.IsSameAs(wanted))
@@ -109,6 +124,9 @@ internal sealed class EtcdCopy(
     public void Dispose() => wanted.Dispose();
 
     private static bool IsSame(KeyValue theirs, KeyValue ours) => theirs.Lease == ours.Lease && theirs.Value.Span.SequenceEqual(ours.Value.Span);
+
+    /// <summary>Whether a key of the target has a lease that etcd does not have, as a lock that is held here does.</summary>
+    private async Task<bool> HasOwnLeaseAsync(KeyValue ours) => ours.Lease != 0 && !await leases.CopyAsync(ours.Lease, cancellationToken);
 
     // The first page is small, because etcd holds a whole response in memory and the size of the values is not known yet.
     private IAsyncEnumerable<KeyValue> KeysOf(ILutraClient store, KeyRange range, Revision revision) =>

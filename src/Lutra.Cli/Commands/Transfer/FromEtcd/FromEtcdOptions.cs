@@ -95,12 +95,14 @@ internal sealed class FromEtcdOptions(Option<bool> overwrite)
         if (writer.IsJson)
             ResultWriter.Json(Json(copy, leases, users, fault));
         else
-            Print(copy, leases, users, isSame: fault is null);
+            Print(copy, leases, users, isSame: fault is null && copy.Leased.Count == 0);
+        if (copy.Leased.Sentence(ImportPass.LeasedNote) is { } leased)
+            ErrorOutput.Note(leased);
         if (fault is not null)
             ErrorOutput.Write(fault);
         if (users?.Fault is { } missing)
             ErrorOutput.Write($"Keys and leases were copied, but not all users and roles: {missing}. Use --from-user with a user that has the role root, or --without-users.");
-        return fault is null && users?.Fault is null ? ExitCode.Ok : ExitCode.Error;
+        return (fault ?? users?.Fault) is not null ? ExitCode.Error : copy.Leased.Count > 0 ? ExitCode.CompareFailed : ExitCode.Ok;
     }
 
     private static string ResumeHint(EtcdCopy copy, Exception ended) =>
@@ -110,8 +112,11 @@ internal sealed class FromEtcdOptions(Option<bool> overwrite)
 
     private static void Print(EtcdCopy copy, LeaseCopier leases, UserCopier? users, bool isSame)
     {
-        var more = (copy.Read - copy.Expired == copy.Written ? "" : $", of which {copy.Written} were new or changed") + (copy.Deleted > 0 ? $"; {copy.Deleted} others were deleted" : "");
-        Console.Out.WriteLine($"Copied {Plural.Of(copy.Read - copy.Expired, "key")} and {Plural.Of(leases.Count, "lease")}, as of revision {copy.Revision} of etcd{more}.{(isSame ? " The copy was verified." : "")}");
+        var more = (copy.Copied == copy.Written ? "" : $", of which {copy.Written} were new or changed")
+            + (copy.Deleted > 0 ? $"; {copy.Deleted} others were deleted" : "");
+        Console.Out.WriteLine(
+            $"Copied {Plural.Of(copy.Copied, "key")} and {Plural.Of(leases.Count, "lease")}, "
+            + $"as of revision {copy.Revision} of etcd{more}.{(isSame ? " The copy was verified." : "")}");
         if (copy.Expired > 0)
             ErrorOutput.Hint($"{Plural.Of(copy.Expired, "key")} expired before being copied.");
         if (leases.Count > 0)
@@ -128,14 +133,14 @@ internal sealed class FromEtcdOptions(Option<bool> overwrite)
     private static JsonObject Json(EtcdCopy copy, LeaseCopier leases, UserCopier? users, string? fault) => new()
     {
         ["etcd_revision"] = copy.Revision.Value,
-        ["keys"] = copy.Read - copy.Expired,
+        ["keys"] = copy.Copied,
         ["written"] = copy.Written,
         ["deleted"] = copy.Deleted,
         ["expired"] = copy.Expired,
         ["leases"] = leases.Count,
         ["users"] = users?.Users ?? 0,
         ["roles"] = users?.Roles ?? 0,
-        ["same"] = fault is null,
+        ["same"] = fault is null && copy.Leased.Count == 0,
     };
 
     private ClientCredentials? UserOf(ParseResult parsed)
