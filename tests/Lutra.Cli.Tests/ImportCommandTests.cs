@@ -96,7 +96,8 @@ public sealed class ImportCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>,
     {
         await using var source = await ServedNode.StartAsync();
         string[] copy = ["import", "--from-etcd", source.Address, "--overwrite", "-s", served.Address, "--timeout", "60"];
-        await source.Node.PutExpiringAsync("released", "1", TimeSpan.FromHours(1));
+        var lease = (await source.Node.GrantLeaseAsync(3600, 7)).Lease;
+        await source.Node.PutAsync(new PutOperation("released"u8.ToArray(), "1"u8.ToArray(), lease));
         Assert.Equal(0, (await CommandRun.OfAsync(copy)).Exit);
         await source.Node.DeleteAsync("released");
         await Node.PutExpiringAsync("held", "own", TimeSpan.FromHours(1));
