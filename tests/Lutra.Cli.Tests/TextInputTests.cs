@@ -58,7 +58,7 @@ public sealed class TextInputTests
     [Fact]
     public void A_refusal_says_how_far_a_script_has_got()
     {
-        using var reader = new TextInput(new MemoryStream("put a 1\nput b \0\n"u8.ToArray()), "names.txt");
+        using var reader = new TextInput(new MemoryStream([.. "put a 1\nput b caf"u8, 0xe9, .. "\n"u8]), "names.txt");
         Assert.Equal("put a 1", reader.ReadLine());
         var refusal = Assert.Throws<LutraException>(reader.ReadLine);
         Assert.StartsWith("Cannot read names.txt after line 1:", refusal.Message, StringComparison.Ordinal);

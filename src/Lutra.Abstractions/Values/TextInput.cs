@@ -17,8 +17,13 @@ internal sealed class TextInput(Stream input, string source) : TextReader
 
     private const int LineLengthMax = 16 * 1024 * 1024;
 
-    // An encoding without a mark of its own would be replaced by a lenient one when the input has UTF-8's mark.
-    private readonly StreamReader reader = new(input, new UTF8Encoding(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true));
+    // Not a character, so no text has it. An exception would come too early, because the reader decodes a whole buffer ahead.
+    private const char InvalidUtf8 = '\uffff';
+
+    private static readonly Encoding Utf8 =
+        Encoding.GetEncoding("utf-8", EncoderFallback.ExceptionFallback, new DecoderReplacementFallback($"{InvalidUtf8}"));
+
+    private readonly StreamReader reader = new(input, Utf8);
     private int lines;
     private bool isAfterCarriageReturn;
 
@@ -45,21 +50,15 @@ internal sealed class TextInput(Stream input, string source) : TextReader
     public override int Read()
     {
         HasBegun = true;
-        try
+        return reader.Read() switch
         {
-            return reader.Read() switch
-            {
-                0 => throw Unreadable(ZeroBytes),
+            0 => throw Unreadable(ZeroBytes),
+            InvalidUtf8 => throw Unreadable(NotUtf8),
 
-                // The encodings that the reader chooses by itself replace what is invalid.
-                '\ufffd' when reader.CurrentEncoding is not UTF8Encoding => throw Unreadable(NotUtf16),
-                var next => next,
-            };
-        }
-        catch (DecoderFallbackException)
-        {
-            throw Unreadable(NotUtf8);
-        }
+            // The encodings that the reader chooses by itself replace what is invalid.
+            '\ufffd' when reader.CurrentEncoding is not UTF8Encoding => throw Unreadable(NotUtf16),
+            var next => next,
+        };
     }
 
     /// <summary>Never waits for more than the line, so lines can be typed into a pipe.</summary>

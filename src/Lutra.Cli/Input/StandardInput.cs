@@ -1,3 +1,4 @@
+using System.Text;
 using Lutra.Abstractions.Values;
 
 namespace Lutra.Cli.Input;
@@ -12,20 +13,15 @@ internal static class StandardInput
     private const int PasswordBytesMax = 64 * 1024;
 
     private static Stream bytes = Stream.Null;
-    private static readonly Lazy<TextInput> lines = new(() => new TextInput(bytes, Name));
+    private static TextInput lines = new(bytes, Name);
 
     /// <summary>Set while a command runs at a prompt, whose further commands it must not take for a value, a file or a password.</summary>
     public static bool IsReserved { get; set; }
 
-    public static TextReader Lines => Unreserved(lines.Value);
+    public static TextReader Lines => Unreserved(lines);
 
     /// <summary>Opens the input, and makes the console read a redirected one through <see cref="Lines"/>.</summary>
-    public static void Install()
-    {
-        bytes = Console.OpenStandardInput();
-        if (Console.IsInputRedirected)
-            Console.SetIn(Lines);
-    }
+    public static void Install() => Install(Console.OpenStandardInput());
 
     /// <summary>The bytes after the password, if one was read.</summary>
     public static Stream OpenRest() => Unreserved(bytes);
@@ -33,12 +29,23 @@ internal static class StandardInput
     /// <summary>Reads a line, and no byte after it, because a raw value may follow.</summary>
     public static string? ReadPassword()
     {
-        if (lines.Value.HasBegun)
+        if (lines.HasBegun)
             return Lines.ReadLine();
         var input = OpenRest();
         List<byte> line = [];
         while (line.Count < PasswordBytesMax && input.ReadByte() is >= 0 and not '\n' and var next)
+        {
+            // A byte order mark. In UTF-16, the byte of a line feed also occurs within characters, so all input becomes UTF-8 first.
+            if (line.Count == 0 && next is 0xfe or 0xff)
+            {
+                byte[] all = [(byte)next, .. InputFile.ReadAllAsync(input, Name, CancellationToken.None).GetAwaiter().GetResult()];
+                Install(new MemoryStream(Encoding.UTF8.GetBytes(TextInput.Decode(all, Name))));
+                return ReadPassword();
+            }
+
             line.Add((byte)next);
+        }
+
         return TextInput.Decode([.. line], $"the password on {Name}").TrimEnd('\r');
     }
 
@@ -47,6 +54,13 @@ internal static class StandardInput
     {
         await using var input = OpenRest();
         return await InputFile.ReadAllAsync(input, "Standard input", cancellationToken);
+    }
+
+    private static void Install(Stream input)
+    {
+        (bytes, lines) = (input, new TextInput(input, Name));
+        if (Console.IsInputRedirected)
+            Console.SetIn(Lines);
     }
 
     private static T Unreserved<T>(T input) => IsReserved
