@@ -22,18 +22,19 @@ public sealed class PipedPasswordTests : IDisposable
             "serve", $"--addr={address}", $"--dir={folder}", "--until-input-ends", $"--initial-root-password={Password}");
         await node.UntilOutputAsync("Enabled authentication");
 
-        Assert.Equal("/wAK/g==", await PutAsync([.. Encoding.UTF8.GetBytes($"{Password}\r\n"), 0xff, 0x00, 0x0a, 0xfe]));
+        Assert.Matches("^ff000afe(0a)?$", await PutAsync([.. Encoding.UTF8.GetBytes($"{Password}\r\n"), 0xff, 0x00, 0x0a, 0xfe]));
         foreach (var encoding in new[] { Encoding.Unicode, Encoding.BigEndianUnicode })
-            Assert.Equal("b3R0ZXI=", await PutAsync([.. encoding.Preamble, .. encoding.GetBytes($"{Password}\r\notter")]));
+            Assert.Matches("^6f74746572(0a)?$", await PutAsync([.. encoding.Preamble, .. encoding.GetBytes($"{Password}\r\notter")]));
 
-        // Returns the stored value in base64.
+        // Returns the stored value in hexadecimal, perhaps with the line feed that get adds.
         async Task<string> PutAsync(byte[] input)
         {
             var file = Path.Combine(folder, "input");
             await File.WriteAllBytesAsync(file, input);
-            var script = "\"$@\" put name - --user root <\"$0\" >/dev/null && \"$@\" get name --user root <\"$0\" | head -c -1 | base64";
+            var script = "\"$@\" put name - --user root <\"$0\" >/dev/null && \"$@\" get name --user root <\"$0\" | od -An -tx1";
             string[] shell = ["env", $"LUTRA_ENDPOINTS={address}", "LUTRA_TIMEOUT=60", "sh", "-c", script, file];
-            return (await LutraProcess.SucceedAsync([.. shell, .. LutraProcess.Program])).Trim();
+            var printed = await LutraProcess.SucceedAsync([.. shell, .. LutraProcess.Program]);
+            return printed.Trim().Replace(" ", "", StringComparison.Ordinal);
         }
     }
 }

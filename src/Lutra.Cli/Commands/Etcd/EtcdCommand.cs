@@ -149,7 +149,7 @@ internal static class EtcdCommand
             if (option.ExtendsEtcd)
                 settings.Texts.TryAdd(option, new Setting(value, variable));
             else if (option == OptionTable.PeerSecret || option == OptionTable.PeerSecretFile)
-                settings.Refuse($"{variable} would protect nothing, because etcd's peers use certificates. Remove it, or run 'lutra serve'.");
+                settings.Refuse($"{variable} would protect nothing: etcd's peers use certificates. Remove it, or run 'lutra serve'.");
         }
     }
 

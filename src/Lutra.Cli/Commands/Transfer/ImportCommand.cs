@@ -104,7 +104,8 @@ internal sealed class ImportCommand : ClientCommand
         async Task<ImportPass> PassAsync(string activity, ImportReview? reviewing)
         {
             var reader = new ImportReader(await InputFile.ReadTextAsync(input, cancellationToken));
-            var pass = new ImportPass(client, parsed.GetValue(overwrite), reviewing);
+            var source = parsed.GetRequiredValue(file) is not "-" and var path ? path : "Standard input";
+            var pass = new ImportPass(client, source, parsed.GetValue(overwrite), reviewing);
 
             // The length of a pipe is known only after the first pass.
             var length = input is FileBufferingReadStream && reviewing is not null ? 0 : input.Length;

@@ -7,7 +7,7 @@ namespace Lutra.Cli.Commands.Transfer;
 /// <summary>One reading of an import's file. It compares the keys with the store in batches, and reviews or writes them.</summary>
 /// <param name="overwrites">Whether it replaces the values that differ.</param>
 /// <param name="review">Null: it writes.</param>
-internal sealed class ImportPass(ILutraClient client, bool overwrites, ImportReview? review)
+internal sealed class ImportPass(ILutraClient client, string source, bool overwrites, ImportReview? review)
 {
     public const string LeasedNote = "Keys with a lease keep their owner's value";
 
@@ -84,7 +84,9 @@ internal sealed class ImportPass(ILutraClient client, bool overwrites, ImportRev
         {
             var advice = Created + Equal + batch.Count == 0 ? $" {FileKind.SettingsAdvice}" : "";
             throw new LutraException(
-                LutraError.InvalidArgument, $"Line {fault.Line} cannot be imported: {fault.Message}. {Progress()}{advice}", fault);
+                LutraError.InvalidArgument,
+                $"{source}: Line {fault.Line} cannot be imported: {fault.Message}. {Progress()}{advice}",
+                fault);
         }
         catch (LutraException fault)
         {
