@@ -60,12 +60,12 @@ internal static class ChangePreview
 
     public static JsonObject JsonOf(
         IEnumerable<PreviewedChange> changes, int unchanged, Revision revision, bool isApplied, bool showsValues) => new()
-    {
-        ["revision"] = revision.Value,
-        ["applied"] = isApplied,
-        ["unchanged"] = unchanged,
-        ["changes"] = new JsonArray([.. changes.Select(each => JsonOf(DiffView.Masked(each.Versions!, each.MaskedNames), showsValues))]),
-    };
+        {
+            ["revision"] = revision.Value,
+            ["applied"] = isApplied,
+            ["unchanged"] = unchanged,
+            ["changes"] = new JsonArray([.. changes.Select(each => JsonOf(DiffView.Masked(each.Versions!, each.MaskedNames), showsValues))]),
+        };
 
     private static JsonObject JsonOf(KeyDifference change, bool showsValues)
     {
