@@ -80,7 +80,7 @@ internal sealed class ImportReader(Stream input, long line = 1)
         if (partialLine is { } partial)
             throw new ImportException(partial, "it is a partial result (\"more\":true), so keys are missing. Export it without a limit");
         return hasKeys && !hasValues
-            ? throw new ImportException(firstLine, "no key has a value, as after --keys-only. Export them with their values")
+            ? throw new ImportException(firstLine, "no key has a value, as in a listing of keys only. Export them with their values")
             : null;
     }
 

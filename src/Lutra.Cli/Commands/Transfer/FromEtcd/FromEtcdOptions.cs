@@ -97,7 +97,7 @@ internal sealed class FromEtcdOptions(Option<bool> overwrite)
         else
             Print(copy, leases, users, isSame: fault is null && copy.Leased.Count == 0);
         if (copy.Leased.Sentence(ImportPass.LeasedNote) is { } leased)
-            ErrorOutput.Note(leased);
+            ErrorOutput.Note($"{leased} If they are from an earlier copy, delete them and repeat.");
         if (fault is not null)
             ErrorOutput.Write(fault);
         if (users?.Fault is { } missing)
