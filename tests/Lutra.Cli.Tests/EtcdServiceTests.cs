@@ -18,15 +18,17 @@ public sealed class EtcdServiceTests : IDisposable
     [InlineData("data/member", "data", "700", "data/member contains etcd's data")]
     [InlineData("data/member", "data", "0", "data/member cannot be read")]
     [InlineData("member", "member", "0", "member cannot be read")]
-    public async Task Only_a_new_node_warns_of_the_data_of_etcd(string member, string restricted, string mode, string warning)
+    public async Task Only_a_new_node_is_refused_beside_the_data_of_etcd(string member, string restricted, string mode, string refusal)
     {
         await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory($"{folder}/{member}/snap").FullName, "db"), "");
         await LutraProcess.SucceedAsync("chmod", mode, $"{folder}/{restricted}");
-        foreach (var isNew in (bool[])[true, false])
+        using var refused = Start("http");
+        await refused.ExitedAsync(TimeSpan.FromMinutes(2));
+        Assert.Contains(refusal, refused.Output, StringComparison.Ordinal);
+        foreach (var options in (string[][])[["--create-cluster"], []])
         {
-            using var node = Start("http");
+            using var node = Start("http", options);
             await node.UntilOutputAsync("ready to serve client requests");
-            Assert.Equal(isNew, node.Output.Contains(warning, StringComparison.Ordinal));
             node.Kill();
         }
 

@@ -124,7 +124,7 @@ public sealed class ServeOptionsTests
         File.WriteAllBytes(path, Encoding.Latin1.GetBytes("id = 1\ndir = /m\u00fcll"));
         Assert.Null(SettingsFile.Read(path, ServeOptions.Names, errors));
         File.Delete(path);
-        Assert.StartsWith($"Cannot read {path}: it is not UTF-8", Assert.Single(errors), StringComparison.Ordinal);
+        Assert.StartsWith($"Cannot read {path} after line 1: it is not UTF-8", Assert.Single(errors), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -3,12 +3,14 @@ using System.IO.Pipelines;
 using System.Text;
 using Google.Protobuf;
 using Lutra.Server.Auth;
+using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Etcd;
 using Lutra.Server.Etcd.Gateway;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Rest;
 using Lutra.Server.Transport.Port;
+using Microsoft.AspNetCore.Http;
 
 namespace Lutra.Fuzz.Targets;
 
@@ -62,19 +64,28 @@ internal sealed class GatewayTarget : FuzzTarget
         var target = RestRoutes.Table.Find(http, mount: "").Target;
         if (!EtcdGateway.Serves(target))
             return;
-        var answer = gateway.HandleAsync(http, target);
-        Require(answer.Wait(TimeSpan.FromMinutes(1)), "the request has no end");
-        CompletingResponse.Complete(http);
-        if (failures.Take() is { } failure)
-            throw new InvalidDataException("The request failed in a way that nobody foresaw.", failure);
-        Require(http.Response.StatusCode is >= 200 and < 500 or 501 or 503, $"the answer is {http.Response.StatusCode}");
-        Require(api.Accounts.All.Connections == 0, "the account of the request is still open");
         var path = $"/{target.Subpath}";
+
+        // A stream of watches outlasts its request.
+        if (path != "/watch")
+            Answer(http, target);
         if (GatewayRoute.All.FirstOrDefault(route => route.Path == path) is { } known)
             ReadMessages(known, input);
     }
 
     public override bool IsDeclared(Exception exception) => exception is GrpcException;
+
+    private void Answer(HttpContext http, RequestTarget target)
+    {
+        Require(gateway.HandleAsync(http, target).Wait(TimeSpan.FromMinutes(1)), "the request has no end");
+        CompletingResponse.Complete(http);
+        if (failures.Take() is { } failure)
+            throw new InvalidDataException("The request failed in a way that nobody foresaw.", failure);
+
+        // Like etcd, the gateway answers a refusal with the code UNKNOWN with 500.
+        Require(http.Response.StatusCode is >= 200 and <= 501 or 503, $"the answer is {http.Response.StatusCode}");
+        Require(api.Accounts.All.Connections == 0, "the account of the request is still open");
+    }
 
     private void ReadMessages(GatewayRoute route, byte[] input)
     {
