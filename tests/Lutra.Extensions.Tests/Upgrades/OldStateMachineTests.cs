@@ -39,15 +39,14 @@ public sealed class OldStateMachineTests
         await AssertReadAsync(recorded);
     }
 
-    // Leaves the notes of a refused command, of a roll call, of a copy that differs, and of an invitation that no writer follows.
+    // Leaves the notes of a refused command, of a roll call, of a copy that differs, and of an invitation.
     private static async Task WriteNotesAsync(LutraNode node)
     {
-        await using (var writer = await OpenAsync(node, Timeout.InfiniteTimeSpan))
-        {
-            await writer.SubmitAsync(new Reserve("bob"));
-            await Assert.ThrowsAsync<InvalidOperationException>(async () => await writer.SubmitAsync(new Reserve("ann")));
-            await Poll.UntilAsync(async () => await node.ListAsync("seats/log/").AnyAsync(IsRollCall));
-        }
+        // It stays open, because after its last snapshot there would be no reason for an invitation.
+        await using var writer = await OpenAsync(node, Timeout.InfiniteTimeSpan);
+        await writer.SubmitAsync(new Reserve("bob"));
+        await Assert.ThrowsAsync<InvalidOperationException>(async () => await writer.SubmitAsync(new Reserve("ann")));
+        await Poll.UntilAsync(async () => await node.ListAsync("seats/log/").AnyAsync(IsRollCall));
 
         await using (var canary = await OpenAsync<OneSeat>(node, Timeout.InfiniteTimeSpan))
             await Assert.ThrowsAsync<InvalidOperationException>(async () => await canary.SubmitAsync(new Reserve("ann")));
