@@ -12,9 +12,11 @@ public sealed class MixedReleaseTests
         const string version = OldRelease.Version;
         var old = await OldRelease.ProgramAsync();
         await using var cluster = new DoctorCluster();
-        cluster.Start(1);
+
+        // The first node creates the cluster, which therefore has the defaults of an upgraded one.
+        cluster.StartWith(old, 1);
         cluster.Start(2);
-        cluster.StartWith(old, 3);
+        cluster.Start(3);
 
         // Only a report tells the version of a member.
         var versions = $"different versions: {version}, .+";
@@ -24,7 +26,7 @@ public sealed class MixedReleaseTests
             await Poll.UntilAsync(async () => (await cluster.FindingsAsync(node)).Length == 1);
         }
 
-        foreach (var (program, node) in new[] { (old, 1), (LutraProcess.Program, 3) })
+        foreach (var (program, node) in new[] { (old, 3), (LutraProcess.Program, 1) })
         {
             var top = await LutraProcess.SucceedAsync([.. program, "top", $"--server={cluster.Address(node)}"]);
             Assert.Matches($"(?s)leader.*{versions}", top);
