@@ -64,7 +64,8 @@ internal static class ChangePreview
             ["revision"] = revision.Value,
             ["applied"] = isApplied,
             ["unchanged"] = unchanged,
-            ["changes"] = new JsonArray([.. changes.Select(each => JsonOf(DiffView.Masked(each.Versions!, each.MaskedNames), showsValues))]),
+            ["changes"] = new JsonArray(
+                [.. changes.Select(each => JsonOf(DiffView.Masked(each.Versions!, each.MaskedNames), showsValues))]),
         };
 
     private static JsonObject JsonOf(KeyDifference change, bool showsValues)
