@@ -28,7 +28,7 @@ public sealed class ImportCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>,
         (string Text, string Reason)[] cases =
         [
             (Page, "partial result"), ($$"""{"more":true,"keys":[{{Entry}}]}""", "partial result"),
-            ("""{"kvs":[{"key":"YQ=="}]}""", "--keys-only"), ($"{Entry}\n{Entry}\n7", "Line 3"),
+            ("""{"kvs":[{"key":"YQ=="}]}""", "no key has a value"), ($"{Entry}\n{Entry}\n7", "Line 3"),
             ("""{"key":"a","value":"b","ttl":"soon"}""", "not a whole number"),
         ];
         foreach (var (text, reason) in cases)
