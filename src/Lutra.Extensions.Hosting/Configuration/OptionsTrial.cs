@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Lutra.Abstractions.Documents;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -18,11 +17,11 @@ internal sealed class OptionsTrial(IServiceProvider services, IEnumerable<Servic
     [ThreadStatic]
     private static Candidate? shown;
 
-    private readonly Lazy<Probe[]> probes = new(() =>
+    private readonly Lazy<OptionsProbe[]> probes = new(() =>
     [
         .. registered.Select(each => each.ServiceType).Distinct()
             .Where(type => type.IsConstructedGenericType && type.GetGenericTypeDefinition() == typeof(IOptionsChangeTokenSource<>))
-            .Select(type => ProbeOf(type.GenericTypeArguments[0])),
+            .Select(type => OptionsProbe.Of(type.GenericTypeArguments[0])),
     ]);
 
     /// <summary>What a provider must show to this thread instead of its own data; null outside a trial.</summary>
@@ -57,19 +56,13 @@ internal sealed class OptionsTrial(IServiceProvider services, IEnumerable<Servic
             : $"The setting {list} cannot be bound to {failure.Options}.";
     }
 
-    [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(Probe<>))]
-    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Options are classes, which share their native code.")]
-    [UnconditionalSuppressMessage("Trimming", "IL2055", Justification = "The application's use of the options keeps their constructor.")]
-    [UnconditionalSuppressMessage("Trimming", "IL2071", Justification = "The same.")]
-    private static Probe ProbeOf(Type options) => (Probe)Activator.CreateInstance(typeof(Probe<>).MakeGenericType(options))!;
-
     private List<Failure> Run(Candidate? candidate)
     {
         List<Failure> failures = [];
         var scope = services.CreateAsyncScope();
         try
         {
-            foreach (var (options, create) in probes.Value.SelectMany(probe => probe.Factories(scope.ServiceProvider)))
+            foreach (var (options, create) in probes.Value.SelectMany(probe => probe.Factories(scope.ServiceProvider, registered)))
             {
                 try
                 {
@@ -110,22 +103,5 @@ internal sealed class OptionsTrial(IServiceProvider services, IEnumerable<Servic
             Asked.Add(key);
             return base.TryGet(key, out value);
         }
-    }
-
-    private abstract class Probe
-    {
-        public abstract IEnumerable<(string Options, Action Create)> Factories(IServiceProvider scope);
-    }
-
-    private sealed class Probe<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T> : Probe
-        where T : class
-    {
-        public override IEnumerable<(string Options, Action Create)> Factories(IServiceProvider scope)
-        {
-            foreach (var name in scope.GetServices<IOptionsChangeTokenSource<T>>().Select(source => source.Name ?? "").Distinct())
-                yield return ($"{typeof(T).Name}{(name.Length > 0 ? $" '{name}'" : "")}", () => Create(scope, name));
-        }
-
-        private static void Create(IServiceProvider scope, string name) => scope.GetRequiredService<IOptionsFactory<T>>().Create(name);
     }
 }
