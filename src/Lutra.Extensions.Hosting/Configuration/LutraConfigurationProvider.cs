@@ -126,20 +126,18 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
         lifetime.ApplicationStopping.Register(Stop);
     }
 
-    /// <summary>Publishes the store's settings unless they are refused.</summary>
+    /// <summary>Publishes the store's settings unless they are refused, or later ones are published.</summary>
     /// <param name="previous">A revision that was seen before these were read.</param>
     /// <returns>Why they are refused, or null.</returns>
     public LutraException? Offer(SettingsVersion settings, long previous) => Change(() =>
     {
         // Reads and the watch can overtake each other. A revision below one that was seen before the read means a replaced store.
+        var isFirst = Published is null;
         if (settings.Revision < newest?.Revision && settings.Revision >= previous)
-            return Judge(settings, isFirst: false, out _);
+            return settings.Revision <= Published?.Revision ? Judge(settings, isFirst, out _) : TryPublish(settings, isFirst);
         newest = settings;
-        return trial is null && refusedElsewhere?.IsSameAs(settings) == true ? null : Adopt(settings, isFirst: Published is null);
+        return trial is null && refusedElsewhere?.IsSameAs(settings) == true ? null : Adopt(settings, isFirst);
     });
-
-    /// <summary>Gives earlier settings to an application that has none.</summary>
-    public void BeginWith(SettingsVersion good) => Change(() => Published is null ? TryPublish(good, isFirst: true) : null);
 
     // Does not wait for the end of the watch: a reader of the configuration may call this when the watch tells it of a change.
     public void Dispose()
@@ -159,6 +157,9 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
     private void Begin()
     {
         var saved = file?.TryRead(out _)?.Layers[0].Keys is { } keys ? new SettingsVersion(0, new(keys, StringComparer.Ordinal)) : null;
+
+        // A node that has restarted without a majority may lack changes that the file has.
+        reader.MayReadLocally = saved is null;
         var first = TryRead(hasSaved: saved is not null);
         (newest, refusedElsewhere) = (first?.Current, first is { HasFailed: true } ? first.Current : null);
         var chosen = first is null ? saved : first.HasFailed ? first.Good : first.Current;

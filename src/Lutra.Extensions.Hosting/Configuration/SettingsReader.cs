@@ -20,18 +20,25 @@ internal sealed class SettingsReader(ILutraClient store, string prefix)
 
     private readonly KeyRange range = KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix));
 
+    /// <summary>Whether an embedded node without a majority may supply the settings from its own data.</summary>
+    public bool MayReadLocally { get; set; } = true;
+
     public SettingsHistory History(ReadOptions options = default) => new((revision, stop) => ReadAsync(revision, options, stop));
 
-    /// <param name="mayComeLater">Whether to return null rather than wait for an embedded node to find a majority.</param>
+    /// <param name="mayComeLater">Whether not to wait for an embedded node to find a majority.</param>
+    /// <returns>Null if such a node cannot supply the settings yet.</returns>
     public async ValueTask<FirstSettings?> ReadFirstAsync(RolloutStore? rollout, bool mayComeLater, CancellationToken cancellationToken)
     {
         if (!mayComeLater || store is not IEmbeddedStore)
         {
             var best = await store.BestReadOptionsAsync(range, cancellationToken).ConfigureAwait(false);
-            return await ReadFirstAsync(rollout, best, cancellationToken).ConfigureAwait(false);
+            return MayReadLocally || best.Consistency != Consistency.Local
+                ? await ReadFirstAsync(rollout, best, cancellationToken).ConfigureAwait(false)
+                : null;
         }
 
-        foreach (var consistency in (Consistency[])[Consistency.Linearizable, Consistency.Local])
+        Consistency[] attempts = MayReadLocally ? [Consistency.Linearizable, Consistency.Local] : [Consistency.Linearizable];
+        foreach (var consistency in attempts)
         {
             using var timeout = new CancellationTokenSource(StartTimeout);
             var reading = ReadFirstAsync(rollout, new ReadOptions(consistency), timeout.Token);
@@ -50,7 +57,7 @@ internal sealed class SettingsReader(ILutraClient store, string prefix)
     {
         var values = new SortedDictionary<string, string>(StringComparer.Ordinal);
         var previous = seen();
-        var watch = new ListAndWatch(store, range) { MayBeginLocally = true, Reporter = reporter };
+        var watch = new ListAndWatch(store, range) { MayBeginLocally = MayReadLocally, Reporter = reporter };
         return watch.FollowAsync(Apply, interrupted: _ => previous = seen(), cancellationToken);
 
         void Apply(WatchBatch batch)

@@ -51,7 +51,7 @@ internal sealed class SettingsRollout(RolloutStore store, SettingsHistory histor
         var refusal = current.Fault is null ? provider.Offer(current, previous: 0) : throw current.Fault;
         var good = state.Good > 0 ? await history.ReadAsync(state.Good, ending).ConfigureAwait(false) : null;
         if (refusal is not null && good is { Fault: null })
-            provider.BeginWith(good);
+            provider.Offer(good, previous: 0);
 
         // A failure that has ended goes before the report, or "lutra rollout status" would take it for the verdict on these settings.
         var failure = state.Failure;
@@ -88,6 +88,17 @@ internal sealed class SettingsRollout(RolloutStore store, SettingsHistory histor
     private async Task RecordAsync(RolloutFailure failure, SettingsVersion? kept, SettingsVersion current, CancellationToken ending)
     {
         var (changes, keptUntil) = kept is null ? ([], 0) : await history.ChangesAsync(kept, current, ending).ConfigureAwait(false);
+
+        // If the bad change closely followed a good one, this replica has seen only both together.
+        foreach (var revision in changes.SkipLast(1).Reverse())
+        {
+            var between = await history.ReadAsync(revision, ending).ConfigureAwait(false);
+            if (between.Fault is null && provider.Offer(between, previous: 0) is null)
+            {
+                await RecordAsync(failure, between, current, ending).ConfigureAwait(false);
+                return;
+            }
+        }
 
         // The recorded revision may be months old and compacted, whereas the one just before the change is readable.
         await store.RecordGoodAsync(keptUntil, ending).ConfigureAwait(false);

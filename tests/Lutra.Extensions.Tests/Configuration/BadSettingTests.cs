@@ -58,6 +58,21 @@ public sealed class BadSettingTests(RunningStore running) : IDisposable
     }
 
     [Theory]
+    [InlineData("Cart", "Cart")]
+    [InlineData("Gift", "Cart 'gift'")]
+    public async Task A_rule_across_two_options_is_tried_with_the_new_values_of_both(string section, string options)
+    {
+        await store.ApplySettingsAsync(prefix, $$"""{ "Shop": { "Max": 100 }, "{{section}}": { "Size": 50 } }""");
+        var host = await StartAsync();
+        await SetAsync("Shop/Max", "10");
+        Assert.Contains($"'Shop:Max' fails the validation of {options}.", await UntilAsync(host, HealthStatus.Degraded));
+        Assert.Equal(100, ShopOf(host).Max);
+
+        await SetAsync("Shop/Max", "60");
+        await Poll.UntilAsync(() => ShopOf(host).Max == 60);
+    }
+
+    [Theory]
     [InlineData("Order/Rates/eu")]
     [InlineData("Order/Steps/0")]
     public async Task A_bad_element_is_refused_if_the_binder_is_strict(string key)
@@ -167,6 +182,26 @@ public sealed class BadSettingTests(RunningStore running) : IDisposable
     }
 
     [Fact]
+    public async Task A_good_change_that_no_replica_saw_before_the_bad_one_is_the_last_good_one()
+    {
+        await SetAsync("Shop/Max", "100");
+        var first = await StartAsync(Options(rollout.Prefix));
+        await UntilReportedAsync(ReplicaReport.Ready);
+        await first.StopAsync();
+        await SetAsync("Shop/Max", "50");
+        var bad = await SetAsync("Shop/Max", "1,000");
+
+        var slow = Build(Options(rollout.Prefix));
+        var second = await StartAsync(Options(rollout.Prefix));
+        var failure = (await Poll.ValueAsync(() => rollout.ReadAsync(default), state => state.Failure is not null)).Failure!;
+        Assert.Equal([bad.Value], failure.Undo);
+        Assert.Equal((50, 100), (ShopOf(second).Max, ShopOf(slow).Max));
+
+        await slow.StartAsync();
+        await Poll.UntilAsync(() => ShopOf(slow).Max == 50);
+    }
+
+    [Fact]
     public async Task The_fallback_file_has_the_last_good_settings_for_a_start_without_the_store()
     {
         var folder = Directory.CreateTempSubdirectory("lutra-fallback-");
@@ -228,6 +263,9 @@ public sealed class BadSettingTests(RunningStore running) : IDisposable
         builder.Services.Configure<Shop>("eu", builder.Configuration.GetSection("Eu"));
         builder.Services.AddOptions<Order>().BindConfiguration("Order", binder => binder.ErrorOnUnknownConfiguration = true)
             .Validate<IOptionsFactory<Shop>>((order, shop) => order.Size == 0 || order.Size <= shop.Create("").Max);
+        builder.Services.AddOptions<Cart>().BindConfiguration("Cart")
+            .Validate<IOptionsMonitor<Shop>>((cart, shop) => cart.Size == 0 || cart.Size <= shop.CurrentValue.Max);
+        builder.Services.AddSingleton<IValidateOptions<Cart>, GiftRule>().AddOptions<Cart>("gift").BindConfiguration("Gift");
         builder.Services.AddOptions<Unused>().BindConfiguration("Unused").Validate(_ => false);
         builder.Services.AddHealthChecks().AddLutra(timeout: TimeSpan.FromMinutes(1));
         hosts.Add(builder.Build());
@@ -235,6 +273,17 @@ public sealed class BadSettingTests(RunningStore running) : IDisposable
     }
 
     private sealed class Unused;
+
+    private sealed class Cart
+    {
+        public int Size { get; set; }
+    }
+
+    private sealed class GiftRule(IOptions<Shop> shop) : IValidateOptions<Cart>
+    {
+        public ValidateOptionsResult Validate(string? name, Cart options) => name == "gift" && options.Size > 0
+            && options.Size > shop.Value.Max ? ValidateOptionsResult.Fail("too large") : ValidateOptionsResult.Success;
+    }
 
     private sealed class Order
     {

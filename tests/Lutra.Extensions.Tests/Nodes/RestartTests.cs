@@ -1,3 +1,4 @@
+using Lutra.Client.Rollouts;
 using Lutra.Extensions.Tests.Support;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.Configuration;
@@ -62,5 +63,15 @@ public sealed class RestartTests
         Assert.Equal(("otter", TimeSpan.MaxValue), (view["Name"], view.Staleness));
         Assert.Equal("otter", new ConfigurationBuilder().AddLutra(store, "shop/").Build()["Name"]);
         Assert.Equal("secret", alone.GetDataProtector("test").Unprotect(cookie));
+
+        // The application may have seen a change that its node does not know to be committed.
+        var file = Path.Combine(alone.GetRequiredService<LutraNode>().Options.Directory, "settings.json");
+        new SettingsFile(file, ["shop/"], Assert.Fail).TryWrite(DateTimeOffset.UtcNow, [new("shop/", new() { ["Name"] = "beaver" })]);
+        foreach (var optional in (bool[])[true, false])
+        {
+            var options = new LutraConfigurationOptions { Optional = optional, ReloadOnChange = true, FallbackFile = file };
+            using var saved = (ConfigurationRoot)new ConfigurationBuilder().AddLutra(store, "shop/", options).Build();
+            Assert.Equal("beaver", saved["Name"]);
+        }
     }
 }
