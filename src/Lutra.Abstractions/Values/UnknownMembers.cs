@@ -10,14 +10,21 @@ namespace Lutra.Abstractions.Values;
 internal sealed class UnknownMembers
 {
     private readonly Dictionary<JsonNode, object> objects = [];
+    private readonly Dictionary<object, Origin> origins = new(ReferenceEqualityComparer.Instance);
     private readonly ReadOnlyMemory<byte> stored;
     private readonly JsonTypeInfo root;
     private readonly JsonNode? original;
+
+    // Of the current update: the nodes of both sides that have found their partner, and the elements of lists that have none.
+    private readonly HashSet<JsonNode> paired = [];
+    private readonly List<(JsonNode Node, string Member, JsonTypeInfo Type)> gone = [];
+    private readonly HashSet<JsonTypeInfo?> come = [];
 
     private UnknownMembers(ReadOnlyMemory<byte> stored, object? value, byte[] written, JsonTypeInfo root)
     {
         (this.stored, this.root) = (stored, root);
         original = Parse(written, value);
+        NoteOrigins(JsonElement.Parse(stored.Span, SyntaxOf(root)), original, root);
     }
 
     /// <summary>Notes the objects of a value that has just been read, before an update changes them.</summary>
@@ -35,7 +42,7 @@ internal sealed class UnknownMembers
         var old = JsonElement.Parse(stored.Span, syntax);
         if (Parse(updated, value) is not { } merged)
             return updated;
-        Merge(old, original, merged, root);
+        MergeAll(old, merged);
         var bytes = new ArrayBufferWriter<byte>();
         using (var writer = new Utf8JsonWriter(bytes, new() { Encoder = options.Encoder, Indented = options.WriteIndented }))
             merged.WriteTo(writer);
@@ -74,6 +81,45 @@ internal sealed class UnknownMembers
         }
     }
 
+    // Records where each object of the value was stored.
+    private void NoteOrigins(JsonElement stored, JsonNode? node, JsonTypeInfo? type)
+    {
+        if (type is null)
+            return;
+        if (node is JsonArray array && stored.ValueKind == JsonValueKind.Array && stored.GetArrayLength() == array.Count)
+        {
+            foreach (var (element, child) in stored.EnumerateArray().Zip(array))
+                NoteOrigins(element, child, ElementsOf(type));
+        }
+        else if (node is JsonObject map && stored.ValueKind == JsonValueKind.Object && objects.TryGetValue(map, out var value))
+        {
+            origins.TryAdd(value, new(stored, map, type));
+            foreach (var member in MembersOf(stored, type))
+                NoteOrigins(member.Value, map[member.Name], member.Type);
+        }
+    }
+
+    private Origin? OriginOf(JsonNode node) => objects.TryGetValue(node, out var value) ? origins.GetValueOrDefault(value) : null;
+
+    private void MergeAll(JsonElement old, JsonNode updated)
+    {
+        paired.Clear();
+        gone.Clear();
+        come.Clear();
+        Merge(old, original, updated, root);
+
+        // An object that has moved takes its members along.
+        foreach (var node in objects.Keys.Where(each => each.Root == updated && !paired.Contains(each)))
+        {
+            if (OriginOf(node) is { } origin)
+                Merge(origin.Stored, origin.Node, node, origin.Type);
+        }
+
+        // If one element has gone and another has come, also in another list, that may be its changed copy.
+        if (gone.Find(each => !paired.Contains(each.Node) && come.Contains(each.Type)) is ({ }, var member, var type))
+            throw Unclear(member, type);
+    }
+
     /// <returns>The name of an unknown member, or null.</returns>
     private static string? FirstIn(JsonElement stored, JsonTypeInfo? type) => type is null ? null : stored.ValueKind switch
     {
@@ -95,9 +141,11 @@ internal sealed class UnknownMembers
         if (stored.ValueKind != JsonValueKind.Object || (before, after) is not (JsonObject was, JsonObject now))
             return;
 
-        // An object of another derived type is a new one.
-        if (type.PolymorphismOptions?.TypeDiscriminatorPropertyName is { } kind && !JsonNode.DeepEquals(was[kind], now[kind]))
+        // Neither an object that has moved here nor one of another derived type continues the old one.
+        if ((OriginOf(now)?.Node ?? was) != was
+            || (type.PolymorphismOptions?.TypeDiscriminatorPropertyName is { } kind && !JsonNode.DeepEquals(was[kind], now[kind])))
             return;
+        paired.UnionWith([was, now]);
         foreach (var member in MembersOf(stored, type))
         {
             if (member.IsKnown)
@@ -117,6 +165,9 @@ internal sealed class UnknownMembers
         var equal = Match(others, added, each => each.ToJsonString(), EqualityComparer<object>.Default);
 
         // If one has gone and another has come, any of them may be a changed copy, which now resembles its neighbor.
+        added.RemoveWhere(each => OriginOf(each) is not null);
+        if (added.Count > 0)
+            come.Add(type);
         var mayBeChanged = added.Count > 0 && equal.Count < others.Length;
         for (var at = 0; at < stored.Length; at++)
         {
@@ -127,8 +178,8 @@ internal sealed class UnknownMembers
             if (same.TryGetValue(old, out var partner)
                 || (equal.TryGetValue(old, out partner) && (!mayBeChanged || partner == after.ElementAtOrDefault(at))))
                 Merge(stored[at], old, partner, type);
-            else if (mayBeChanged)
-                throw Unclear(name, type!);
+            else
+                gone.Add((old, name, type!));
         }
     }
 
@@ -174,6 +225,8 @@ internal sealed class UnknownMembers
                 yield return new(name, member.Value, IsKnown: false, null);
         }
     }
+
+    private sealed record Origin(JsonElement Stored, JsonNode Node, JsonTypeInfo Type);
 
     /// <param name="Type">Null if the value has no members of its own.</param>
     private readonly record struct Member(string Name, JsonElement Value, bool IsKnown, JsonTypeInfo? Type);

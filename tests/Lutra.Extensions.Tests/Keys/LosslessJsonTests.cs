@@ -84,6 +84,24 @@ public sealed partial class LosslessJsonTests(RunningStore running)
     }
 
     [Fact]
+    public async Task Unknown_members_move_with_their_object_or_the_update_throws()
+    {
+        await store.PutAsync(key, """
+            {"Open":[{"Sku":"a","Count":1,"Gift":1},{"Sku":"b","Count":1,"Gift":2}],"Done":[],
+             "First":{"Sku":"x","Count":1,"Gift":3},"Last":{"Sku":"y","Count":1,"Note":4}}
+            """);
+        await store.UpdateJsonAsync<Board>(key, old => new([old!.Open[1], new("c", 1)], [old.Open[0]], old.Last, old.First));
+        Assert.Equal(
+            """{"Open":[{"Sku":"b","Count":1,"Gift":2},{"Sku":"c","Count":1}],"Done":[{"Sku":"a","Count":1,"Gift":1}],"""
+            + """ "First":{"Sku":"y","Count":1,"Note":4},"Last":{"Sku":"x","Count":1,"Gift":3}}"""[1..],
+            await TextAsync());
+
+        var unclear = await Assert.ThrowsAsync<JsonException>(async () => await store.UpdateJsonAsync<Board>(
+            key, old => old! with { Open = [old.Open[1]], Done = [.. old.Done, old.Open[0] with { Count = 0 }] }));
+        Assert.Contains("'Gift'", unclear.Message);
+    }
+
+    [Fact]
     public async Task Collections_come_back_behind_a_wrapper_or_a_copy_and_if_they_begin_as_null()
     {
         await store.PutJsonAsync(key, new Cart(["gift"]).Add("book").Add("pen"));
@@ -158,6 +176,8 @@ public sealed partial class LosslessJsonTests(RunningStore running)
     private sealed record Line(string? Sku, int Count);
 
     private sealed record Order(List<Line> Lines, Dictionary<string, Line> ByName);
+
+    private sealed record Board(List<Line> Open, List<Line> Done, Line First, Line Last);
 
     private record Animal;
 
