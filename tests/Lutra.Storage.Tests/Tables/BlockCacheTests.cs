@@ -86,6 +86,32 @@ public sealed class BlockCacheTests
     }
 
     [Fact]
+    public void Samples_add_nothing_and_the_blocks_of_a_merged_table_leave_with_its_last_reader()
+    {
+        using var fixture = new TableFixture(options: new TableOptions(BlockCacheBytes: 1 << 20));
+        var store = fixture.Open();
+        for (var table = 0; table < 2; table++)
+        {
+            for (byte key = 0; key < 100; key++)
+                fixture.Put([key], [.. Enumerable.Repeat(key, 300)]);
+            fixture.Publish();
+            fixture.FlushAll();
+        }
+        Assert.Equal(0, store.Cache.UsedBytes);
+
+        using (var view = store.Pin())
+        {
+            Assert.True(view.TryGet([7], ulong.MaxValue, out _, out var value));
+            store.MergeAll();
+            fixture.Settle();
+            Assert.Equal(300, value.Span.Count((byte)7));
+            Assert.NotEqual(0, store.Cache.UsedBytes);
+        }
+        fixture.Settle();
+        Assert.Equal(0, store.Cache.UsedBytes);
+    }
+
+    [Fact]
     [CheckTier]
     public async Task Many_threads_read_what_belongs_to_each_place_while_blocks_are_evicted()
     {

@@ -143,9 +143,14 @@ internal sealed class Table
         if (Interlocked.Decrement(ref holders) > 0)
             return;
         file?.Dispose();
-        if (IsObsolete)
-            unused(this);
+        if (!IsObsolete)
+            return;
+        cache.MarkGone(Record.Number);
+        unused(this);
     }
+
+    /// <summary>Removes the blocks of this unused table from the cache, and those of all others that have become unused.</summary>
+    public void LeaveCache() => cache.EvictGone();
 
     public int ReadRaw(Span<byte> target, long offset) => file?.Read(target, offset) ?? 0;
 
@@ -211,13 +216,14 @@ internal sealed class Table
 
     /// <summary>
     /// The same for a block of entries. While requests wait for the disk, detached lookups do not add it to the cache: they can be so much
-    /// faster that they would evict what was read ahead, and use up the spare memory during one slow read.
+    /// faster that they would evict what was read ahead, and use up the spare memory during one slow read. Those of a sample never do.
     /// </summary>
     public Block ReadLeaf(BlockHandle handle, ReadOnlySpan<byte> lastKey, ulong lastVersion)
     {
         if (FindCached(handle) is { } cached)
             return cached;
-        if (!LookupScope.IsDetached || cache.Latency is not { IsSlow: true })
+        var bypasses = LookupScope.IsSampling || (LookupScope.IsDetached && cache.Latency is { IsSlow: true });
+        if (!bypasses)
             return ReadChild(handle, lastKey, lastVersion);
         if (bypassed is { } last && last.Offset == handle.Offset)
             return last.Block;

@@ -59,9 +59,18 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
     /// <summary>Checks the entries of one block.</summary>
     public Work Advance()
     {
-        if (LengthBytes > 0)
+        if (LengthBytes == 0)
+            return Work.Finished;
+        LookupScope.IsSampling = true;
+        try
+        {
             LookAt((long)((looks++ + 0.5) * LengthBytes / LooksMax));
-        return looks == LooksMax || LengthBytes == 0 ? Work.Finished : Work.Unfinished;
+        }
+        finally
+        {
+            LookupScope.IsSampling = false;
+        }
+        return looks == LooksMax ? Work.Finished : Work.Unfinished;
     }
 
     public void Close() => view.Dispose();

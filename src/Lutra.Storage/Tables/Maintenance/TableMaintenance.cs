@@ -462,6 +462,7 @@ internal sealed class TableMaintenance : IStage
     {
         if (!retired.TryPeek(out var table))
             return false;
+        table.LeaveCache();
         try
         {
             if (files.AdvanceDeletion(table.Path) == Work.Unfinished)

@@ -24,6 +24,7 @@ internal sealed class BlockCache(long capacityBytes)
     private readonly Lock changing = new();
     private readonly Queue<NativeBuffer> oldestFirst = new();
     private readonly Queue<(long Epoch, NativeBuffer Buffer)> evicted = new();
+    private readonly HashSet<ulong> goneTables = [];
     private readonly BlockMemory memory = new(capacityBytes);
     private long cachedBytes;
     private long evictedBytes;
@@ -131,6 +132,33 @@ internal sealed class BlockCache(long capacityBytes)
         }
     }
 
+    /// <summary>Notes that nobody will read a table again.</summary>
+    public void MarkGone(ulong table)
+    {
+        lock (changing)
+            goneTables.Add(table);
+    }
+
+    /// <summary>Evicts the blocks of all tables that are gone. This visits every block, so it is not done for each table.</summary>
+    public void EvictGone()
+    {
+        lock (changing)
+        {
+            if (goneTables.Count == 0)
+                return;
+            for (var left = oldestFirst.Count; left > 0; left--)
+            {
+                var buffer = oldestFirst.Dequeue();
+                if (goneTables.Contains(buffer.Key.Table))
+                    Evict(buffer);
+                else
+                    oldestFirst.Enqueue(buffer);
+            }
+            goneTables.Clear();
+            ReturnEvicted();
+        }
+    }
+
     private ref NativeBuffer? BucketOf((ulong Table, long Offset) key)
     {
         var hash = BitOperations.Crc32C((uint)key.Table, (ulong)key.Offset);
@@ -146,14 +174,18 @@ internal sealed class BlockCache(long capacityBytes)
             oldestFirst.Enqueue(oldest);
             return;
         }
+        Evict(oldest);
+    }
 
+    private void Evict(NativeBuffer buffer)
+    {
         // It keeps its own link, so a reader that has reached it finds the rest of the chain.
-        ref var link = ref BucketOf(oldest.Key);
-        while (link != oldest)
+        ref var link = ref BucketOf(buffer.Key);
+        while (link != buffer)
             link = ref link!.Next;
-        Volatile.Write(ref link, oldest.Next);
-        cachedBytes -= BlockMemory.Reserved(oldest.SizeBytes);
-        Retire(oldest);
+        Volatile.Write(ref link, buffer.Next);
+        cachedBytes -= BlockMemory.Reserved(buffer.SizeBytes);
+        Retire(buffer);
     }
 
     private void Retire(NativeBuffer buffer)
