@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Reads;
@@ -16,6 +17,9 @@ internal sealed class AuthState
     private const int CachedIdentitiesMax = 10_000;
 
     public static readonly AuthState Initial = new(false, 1, None<UserAccount>(), None<RoleAccount>(), None<Issuer>(), None<PrefixQuota>());
+
+    // It outlasts the states, so a change of accounts costs nothing for the roles that it leaves alone.
+    private static readonly ConditionalWeakTable<RoleAccount, RoleKeys> KeysOfRoles = [];
 
     // Both are computed on first use.
     private readonly ConcurrentDictionary<string, Rights> userRights = new(StringComparer.Ordinal);
@@ -175,12 +179,15 @@ internal sealed class AuthState
 
     private Rights MergeRights(ImmutableArray<string> roles, ImmutableArray<string> boundGroups)
     {
-        var permissions = roles.SelectMany(name => Roles.GetValueOrDefault(name)?.Permissions ?? []).ToList();
+        var keys = roles.Where(Roles.ContainsKey).Select(name => KeysOfRoles.GetValue(Roles[name], KeysOf)).ToList();
         return new Rights(
             roles, roles.Contains(Root), boundGroups,
-            KeyPermissions.Of(permissions.Where(one => one.Kind != PermissionKind.Write).Select(one => one.Range)),
-            KeyPermissions.Of(permissions.Where(one => one.Kind != PermissionKind.Read).Select(one => one.Range)));
+            KeyPermissions.Union(keys.Select(one => one.Read)), KeyPermissions.Union(keys.Select(one => one.Write)));
     }
+
+    private static RoleKeys KeysOf(RoleAccount role) => new(
+        KeyPermissions.Of(role.Permissions.Where(one => one.Kind != PermissionKind.Write).Select(one => one.Range)),
+        KeyPermissions.Of(role.Permissions.Where(one => one.Kind != PermissionKind.Read).Select(one => one.Range)));
 
     private static ImmutableSortedDictionary<string, T> None<T>() => ImmutableSortedDictionary.Create<string, T>(NameOrder.Instance);
 
@@ -190,6 +197,8 @@ internal sealed class AuthState
     };
 
     private static Refusal Denied(string message) => new(LutraError.Denied, message);
+
+    private sealed record RoleKeys(KeyPermissions Read, KeyPermissions Write);
 
     private sealed record Rights(
         ImmutableArray<string> Roles, bool IsRoot, ImmutableArray<string> BoundGroups, KeyPermissions Read, KeyPermissions Write);

@@ -1,19 +1,17 @@
-using System.Collections.Immutable;
+using RangeList = (System.ReadOnlyMemory<byte> From, System.ReadOnlyMemory<byte> End)[];
 
 namespace Lutra.Keyspace.Auth;
 
 /// <summary>
-/// The keys that a user may read or write: sorted, disjoint ranges that do not touch. So a range that only several permissions together
-/// cover is found with one search.
+/// The keys that a user may read or write, as one list of ranges for each role. All users of a role share its list, whose ranges are
+/// sorted and do not touch.
 /// </summary>
 internal sealed class KeyPermissions
 {
-    public static readonly KeyPermissions None = new([]);
-
     // An empty end is the end of the store.
-    private readonly ImmutableArray<(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> End)> ranges;
+    private readonly RangeList[] lists;
 
-    private KeyPermissions(ImmutableArray<(ReadOnlyMemory<byte>, ReadOnlyMemory<byte>)> ranges) => this.ranges = ranges;
+    private KeyPermissions(RangeList[] lists) => this.lists = lists;
 
     public static KeyPermissions Of(IEnumerable<KeyRange> ranges)
     {
@@ -27,32 +25,51 @@ internal sealed class KeyPermissions
                 merged[^1] = (last.From, end);
         }
 
-        return merged.Count == 0 ? None : new KeyPermissions([.. merged]);
+        return new KeyPermissions(merged.Count == 0 ? [] : [[.. merged]]);
     }
+
+    /// <summary>Copies no range.</summary>
+    public static KeyPermissions Union(IEnumerable<KeyPermissions> parts) => new([.. parts.SelectMany(part => part.lists)]);
 
     /// <summary>Whether every key of the range is permitted; for an empty range, whether its bounds are.</summary>
     public bool Cover(KeyRange range)
     {
-        if (!TryFindEnd(range.From.Span, out var end))
-            return false;
+        for (var from = range.From; TryFindEnd(from.Span, out var end); from = end)
+        {
+            // No other key lies between a key and the next possible one, so a single key below the end is covered.
+            if (end.IsEmpty || range.End is not { } asked || (!asked.IsEmpty && asked.Span.SequenceCompareTo(end.Span) <= 0))
+                return true;
+        }
 
-        // No other key lies between a key and the next possible one, so a single key below the end is covered.
-        return end.IsEmpty || range.End is not { } asked || (!asked.IsEmpty && asked.Span.SequenceCompareTo(end.Span) <= 0);
+        return false;
     }
 
     /// <summary>The permitted parts of a range, in order.</summary>
     public IReadOnlyList<KeyRange> Within(KeyRange range)
     {
         var (from, end) = Whole(range);
-        return [.. ranges
+        var merged = lists.Length <= 1 ? this : Of(lists.SelectMany(ranges => ranges).Select(one => new KeyRange(one.From, one.End)));
+        return [.. merged.lists.SelectMany(ranges => ranges)
             .Select(one => (
                 From: one.From.Span.SequenceCompareTo(from.Span) > 0 ? one.From : from, End: IsLater(one.End, end) ? end : one.End))
             .Where(part => part.End.IsEmpty || part.From.Span.SequenceCompareTo(part.End.Span) < 0)
             .Select(part => new KeyRange(part.From, part.End))];
     }
 
-    /// <summary>Finds the end of the permitted range that contains a key; false if the key is not permitted.</summary>
+    /// <summary>Finds the end of a permitted range that contains a key; false if the key is not permitted.</summary>
     public bool TryFindEnd(ReadOnlySpan<byte> from, out ReadOnlyMemory<byte> end)
+    {
+        foreach (var ranges in lists)
+        {
+            if (TryFindEnd(ranges, from, out end))
+                return true;
+        }
+
+        end = default;
+        return false;
+    }
+
+    private static bool TryFindEnd(RangeList ranges, ReadOnlySpan<byte> from, out ReadOnlyMemory<byte> end)
     {
         var (low, high) = (0, ranges.Length);
         while (low < high)

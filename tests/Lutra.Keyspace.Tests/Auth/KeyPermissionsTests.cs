@@ -1,5 +1,6 @@
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 using static Lutra.Keyspace.Tests.Auth.AuthFixture;
 
 namespace Lutra.Keyspace.Tests.Auth;
@@ -34,7 +35,29 @@ public sealed class KeyRightsTests
             var ranges = Enumerable.Range(0, random.Next(6)).Select(_ => Draw(random)).Where(range => AuthRules.CheckPermission(new Permission(PermissionKind.Read, range)) is null).ToArray();
             var asked = Draw(random);
             Assert.Equal(NaivelyCovered(ranges, asked), KeyPermissions.Of(ranges).Cover(asked));
+            var ofRoles = KeyPermissions.Union(ranges.Chunk(random.Next(1, 4)).Select(KeyPermissions.Of));
+            Assert.Equal(NaivelyCovered(ranges, asked), ofRoles.Cover(asked));
+            Assert.Equal(KeyPermissions.Of(ranges).Within(asked), ofRoles.Within(asked));
         });
+
+    [Fact]
+    public void Users_share_the_ranges_of_a_role_also_after_a_change_of_accounts()
+    {
+        var numbers = Enumerable.Range(0, 1000).ToArray();
+        var wide = new RoleAccount("wide", [.. numbers.Select(number => Both($"k{number}"))]);
+        var state = AuthState.Create(
+            isEnabled: true, revision: 1, numbers.Select(number => new UserAccount($"u{number}", Hash, false, ["wide", $"own{number}"])),
+            numbers.Select(number => new RoleAccount($"own{number}", [Both($"own{number}")])).Append(wide));
+        Assert.InRange(Allocations.OfOnePass(() => CheckEachUser(state)), 0, 5000 * numbers.Length);
+
+        // In a new state, even the first user needs no copy.
+        Assert.InRange(Allocations.Of(() => CheckUser(state.With(state.Users), 0)), 0, 5000);
+
+        void CheckEachUser(AuthState auth) => Array.ForEach(numbers, number => CheckUser(auth, number));
+
+        static void CheckUser(AuthState auth, int number) =>
+            Assert.Null(auth.CheckWrite(Caller.User($"u{number}", auth.Revision), Of($"k{number}")));
+    }
 
     // All keys between two bounds have the same permissions, so the first key of each interval is enough.
     private static bool NaivelyCovered(KeyRange[] ranges, KeyRange asked)
