@@ -4,24 +4,24 @@ using Lutra.Cli.Output;
 namespace Lutra.Cli.Documents;
 
 /// <summary>One line of a preview. Its texts have no control characters.</summary>
-/// <param name="Before">Null if it is created.</param>
-/// <param name="After">Null if it is deleted.</param>
-internal sealed record PreviewedChange(string Name, string? Before, string? After)
+/// <param name="Values">Called only if they are shown. One is null if the thing is created or deleted.</param>
+internal sealed record PreviewedChange(char Sign, string Name, Func<(string? Before, string? After)> Values)
 {
-    public char Sign => Before is null ? '+' : After is null ? '-' : '~';
-
     /// <summary>Null unless this is the change of a key.</summary>
     public KeyDifference? Versions { get; private init; }
 
     /// <summary>The names that decide whether the values are masked, a line for each; null shows secrets.</summary>
     public string? MaskedNames { get; private init; }
 
-    public static PreviewedChange Of(KeyDifference change, string? maskedNames) =>
-        new(ResultWriter.Text(change.Key.Span), TextOf(change.Before, maskedNames), TextOf(change.After, maskedNames))
-        {
-            Versions = change,
-            MaskedNames = maskedNames,
-        };
+    public static char SignOf(object? before, object? after) => before is null ? '+' : after is null ? '-' : '~';
+
+    public static PreviewedChange Of(KeyDifference change, string? maskedNames) => new(
+        SignOf(change.Before, change.After), ResultWriter.Text(change.Key.Span),
+        () => (TextOf(change.Before, maskedNames), TextOf(change.After, maskedNames)))
+    {
+        Versions = change,
+        MaskedNames = maskedNames,
+    };
 
     private static string? TextOf(KeyValue? version, string? maskedNames) =>
         version is null ? null : ResultWriter.Text(DiffView.Masked(version, maskedNames).Value.Span);
@@ -65,7 +65,7 @@ internal static class ChangePreview
             ["applied"] = isApplied,
             ["unchanged"] = unchanged,
             ["changes"] = new JsonArray(
-                [.. changes.Select(each => JsonOf(DiffView.Masked(each.Versions!, each.MaskedNames), showsValues))]),
+                [.. changes.Select(each => JsonOf(DiffView.Masked(each.Versions!, showsValues ? each.MaskedNames : null), showsValues))]),
         };
 
     private static JsonObject JsonOf(KeyDifference change, bool showsValues)
@@ -82,8 +82,9 @@ internal static class ChangePreview
     private static string Line(PreviewedChange change, bool isWhole)
     {
         // Long values are shown from a little before their first difference.
-        var start = Math.Max(0, change.Before.AsSpan().CommonPrefixLength(change.After) - (ValueLength / 2));
-        string?[] values = [change.Before, change.After];
+        var (before, after) = change.Values();
+        var start = Math.Max(0, before.AsSpan().CommonPrefixLength(after) - (ValueLength / 2));
+        string?[] values = [before, after];
         return $"{change.Sign} {change.Name} = {string.Join(" -> ", values.OfType<string>().Select(Show))}";
 
         string Show(string value)

@@ -41,6 +41,16 @@ internal sealed class DiffView(DiffLimits limits, int keysInDetail, string? opti
     /// <param name="names">The names that decide whether it is masked, a line for each; null shows secrets.</param>
     public static KeyValue Masked(KeyValue key, string? names) => Console.IsOutputRedirected || names is null ? key : Hide(key, names);
 
+    /// <summary>Like <see cref="Masked(KeyValue, string?)"/>, for only the first characters of the value.</summary>
+    public static ReadOnlyMemory<byte> MaskedStart(KeyValue key, string? names, int length)
+    {
+        if (Console.IsOutputRedirected || names is null)
+            return key.Value[..Math.Min(key.Value.Length, length)];
+        var text = key.Text();
+        var start = SecretMask.HideStart(names, text, length);
+        return text.StartsWith(start, StringComparison.Ordinal) ? MaskedStart(key, names: null, length) : Encoding.UTF8.GetBytes(start);
+    }
+
     /// <summary>A change as the JSON or plain output of a preview has it, with its secrets masked.</summary>
     /// <inheritdoc cref="Masked(KeyValue, string?)" path="/param"/>
     public static KeyDifference Masked(KeyDifference change, string? names)

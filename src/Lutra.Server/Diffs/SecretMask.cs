@@ -23,6 +23,12 @@ internal static partial class SecretMask
     // Each character is read once for every secret that it lies in, so deeper nesting hides the rest of the text.
     private const int NestedSecretsMax = 8;
 
+    // The furthest that a form looks beyond the beginning of a secret to recognize it: the password in a URL, up to its @.
+    private const int LookaheadMax = 260;
+
+    // A backreference that ignores case would leave the whole expression to the interpreter, which is many times slower.
+    private const string SameQuote = @"(?-i:\k<quote>)";
+
     // The exceptions are listed, so that an unknown name is masked: MaxTokens, TokenUrl and PasswordLength only describe secrets.
     private const string Token = "token(?!(?<=max[-_.]?((in|out)put[-_.]?)?token)s|[-_.]?ur[il])";
     private const string NoProperty = "(?![-_.]?(endpoint|lifetime|expir(y|ation|es)|timeout|length|enabled))";
@@ -42,14 +48,14 @@ internal static partial class SecretMask
 
     // The field has no value, and the quote ends the string around it, as in prompt: "Password:".
     private const string ClosingQuote =
-        """(?<= [:=][ \t]* (?<quote>["']) [^"'\n]{1,256} ) \k<quote> (?= [ \t]* (\r?$|[,}\]]) ) (?<secret>)""";
+        $$"""(?<= [:=][ \t]* (?<quote>["']) [^"'\n]{1,256} ) {{SameQuote}} (?= [ \t]* (\r?$|[,}\]]) ) (?<secret>)""";
 
     // The forms of a field's value. One whose end is missing takes the rest of the text.
     // Within another string, a quote is itself escaped. A doubled quote, or one after a backslash, does not end the value.
-    private const string Quoted = """
+    private const string Quoted = $$"""
         (?<quote> "{3} | '{3} | ["'`] | \\+" | \\u002[27] | &quot; )
-        (?<secret> (?> \k<quote>{2} | (?!\k<quote>) (\\[\s\S]|[\s\S]) )* )
-        ( \k<quote> (?<secret> \w[^\s,;"]* ) )?
+        (?<secret> (?> {{SameQuote}}{2} | (?!{{SameQuote}}) (\\[\s\S]|[\s\S]) )* )
+        ( {{SameQuote}} (?<secret> \w[^\s,;"]* ) )?
         """;
 
     private const string InDoubleQuotes = """[^"\\]*(\\[\s\S][^"\\]*)*""";
@@ -57,7 +63,7 @@ internal static partial class SecretMask
         $$"""[{\[] (?> "{{InDoubleQuotes}}"? | [^"{}\[\]]+ | (?<open>[{\[]) | (?<-open>[}\]]) )* [}\]]? [^\s,"}\]]*""";
 
     private const string InOdbcBraces = @"(?<==) \{ (?> [^}]+ | \}\} )* \}?";
-    private const string HereDocument = @"<<[-~]? (?<end>\w+) \r?\n [\s\S]*? ( ^[ \t]* \k<end> \r?$ | \z )";
+    private const string HereDocument = @"<<[-~]? (?<end>\w+) \r?\n [\s\S]*? ( ^[ \t]* (?-i:\k<end>) \r?$ | \z )";
     private const string OnNextLine = $$"""(//.*|\r)? \n \s* ( {{Quoted}} | (?<secret> {{InBrackets}} | [0-9]+ ) )""";
 
     // A field that begins its line has all of it, unless it begins a connection string.
@@ -67,7 +73,7 @@ internal static partial class SecretMask
     // It ends before the next field of a connection string or of JSON. At the end of its line, it goes on as a block of YAML does.
     private const string Bare = $$"""(?> (?! ;[\w ]{1,40}= | ,[ ]*" | "[ ]*[,}\]] ) . )* ( $ {{DeeperLines}} )?""";
     private const string DeeperLines =
-        @"(?<= ^ (?= (?<indent>[ \t]*) (?<item>-[ ])? ) .* ) (?> \s*\n \k<indent> (?(item)[ ]{2}) ([ \t]|-[ ]) .* )*";
+        @"(?<= ^ (?= (?<indent>[ \t]*) (?<item>-[ ])? ) .* ) (?> \s*\n (?-i:\k<indent>) (?(item)[ ]{2}) ([ \t]|-[ ]) .* )*";
 
     // The format of the text is unknown, so every reading that fits is hidden.
     private const string Unquoted = $"(?= (?<secret>{InOdbcBraces}|{HereDocument})? ) (?= ({OnNextLine})? )"
@@ -88,6 +94,10 @@ internal static partial class SecretMask
 
         return new string(shown);
     }
+
+    /// <summary>The first characters of what <see cref="Hide"/> returns, at a cost that does not depend on the rest.</summary>
+    public static string HideStart(string key, string value, int length) =>
+        Hide(key, value[..Math.Min(value.Length, length + LookaheadMax)])[..Math.Min(value.Length, length)];
 
     /// <summary>Whether a text has the name of a secret anywhere, or something that has the form of one.</summary>
     public static bool IsMentionedIn(string text) => Name().IsMatch(text) || Content().IsMatch(text);

@@ -16,7 +16,7 @@ internal sealed partial class TextSearch(string text)
         || (found.Text() is var value && !SecretForm.IsMarked(value) && IndexIn(value, EscapingsMax) >= 0);
 
     /// <summary>The part of a value around the first match, or its beginning if only the name matches.</summary>
-    /// <param name="masks">Whether to hide secrets. The whole value is masked, because a part would not show where they begin.</param>
+    /// <param name="masks">Whether to hide secrets. Masking begins at the start, because a part would not show where they begin.</param>
     public string Excerpt(KeyValue found, bool masks)
     {
         var value = found.Text();
@@ -24,7 +24,7 @@ internal sealed partial class TextSearch(string text)
         var start = Math.Max(value.AsSpan(0, at).LastIndexOf('\n') + 1, at - ContextLength);
         var lineEnd = value.AsSpan(at).IndexOfAny('\r', '\n') is >= 0 and var length ? at + length : value.Length;
         var end = Math.Min(lineEnd, at + text.Length + ContextLength);
-        var shown = masks ? SecretMask.Hide(found.KeyText(), value) : value;
+        var shown = masks ? SecretMask.HideStart(found.KeyText(), value, end) : value;
         return $"{(start > 0 ? "…" : "")}{shown[start..end]}{(end < value.Length ? "…" : "")}";
     }
 

@@ -1,3 +1,5 @@
+using System.Reflection;
+using System.Text.RegularExpressions;
 using Lutra.Server.Diffs;
 
 namespace Lutra.Cli.Tests.Changes;
@@ -7,6 +9,31 @@ public sealed class SecretMaskTests
     [Fact]
     public void It_hides_the_secret_and_nothing_else() => Assert.All(MaskExamples.All, example =>
         Assert.Equal(MaskExamples.Masked(example.Marked), SecretMask.Hide(example.Key, MaskExamples.ValueOf(example.Marked))));
+
+    [Fact]
+    public void The_start_of_a_long_value_is_masked_as_in_the_whole()
+    {
+        var url = ("", $"amqp://ann:{new string('p', 256)}@host");
+        foreach (var (key, marked) in MaskExamples.All.Append(url))
+        {
+            var value = $"{MaskExamples.ValueOf(marked)}\n{new string('.', 300)}";
+            var whole = SecretMask.Hide(key, value);
+            for (var length = 0; length < 60; length += 4)
+                Assert.Equal(whole[..length], SecretMask.HideStart(key, value, length));
+        }
+    }
+
+    [Fact]
+    public void Masking_the_start_does_not_read_the_rest()
+    {
+        var value = string.Concat(Enumerable.Repeat("password: x\n", 10_000));
+        Assert.InRange(Allocations.Of(() => SecretMask.HideStart("", value, 40)), 0, value.Length);
+    }
+
+    [Fact]
+    public void No_expression_is_left_to_the_interpreter() => Assert.All(
+        typeof(SecretMask).GetMethods(BindingFlags.Static | BindingFlags.NonPublic).Where(method => method.ReturnType == typeof(Regex)),
+        method => Assert.IsNotType<Regex>(method.Invoke(null, null)));
 
     [Theory]
     [InlineData("token-service/", "Port", "80")]

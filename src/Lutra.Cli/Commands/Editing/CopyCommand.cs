@@ -112,10 +112,13 @@ internal sealed class CopyCommand : ClientCommand
     }
 
     // A value that only gets another name needs no review.
-    private static PreviewedChange PreviewOf(KeyDifference difference, string? names) => PreviewedChange.Of(difference, names) switch
+    private static PreviewedChange PreviewOf(KeyDifference difference, string? names)
     {
-        { Before: null, After: { } value } created => created with { After = PrintableText.Shorten(value, DiffView.ShortValueBytes) },
-        { Before: { } value, After: null } deleted => deleted with { Before = PrintableText.Shorten(value, DiffView.ShortValueBytes) },
-        var replaced => replaced,
-    };
+        var change = PreviewedChange.Of(difference, names);
+        return change.Sign == '~' ? change : change with { Values = () => Shorten(change.Values()) };
+
+        static (string?, string?) Shorten((string? Before, string? After) values) => (Start(values.Before), Start(values.After));
+
+        static string? Start(string? value) => value is null ? null : PrintableText.Shorten(value, DiffView.ShortValueBytes);
+    }
 }

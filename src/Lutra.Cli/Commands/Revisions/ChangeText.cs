@@ -31,7 +31,7 @@ internal static class ChangeText
     /// <inheritdoc cref="DiffView.Masked(KeyValue, string?)"/>
     public static string Short(KeyValue version, string? names)
     {
-        var value = DiffView.Masked(version, names).Value.Span;
+        var value = DiffView.MaskedStart(version, names, ShortValueBytes + 1).Span;
         if (value.Length <= ShortValueBytes)
             return value.IsEmpty ? "(empty)" : ResultWriter.Text(value);
 

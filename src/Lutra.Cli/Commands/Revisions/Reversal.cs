@@ -96,8 +96,8 @@ internal abstract class Reversal<T>
     private string JsonLine(T item, ReversalChoices choices)
     {
         var difference = RevertOf(item).Difference;
-        var shown = DiffView.Masked(difference, choices.Masks ? (difference.After ?? difference.Before)?.KeyText() : null);
-        var json = JsonOf(item, shown, choices.ShowsValues);
+        var names = choices is { Masks: true, ShowsValues: true } ? (difference.After ?? difference.Before)?.KeyText() : null;
+        var json = JsonOf(item, DiffView.Masked(difference, names), choices.ShowsValues);
         if (RevertOf(item).StateMachine is { } machine)
             json["state_machine"] = machine;
         return json.ToJsonString();

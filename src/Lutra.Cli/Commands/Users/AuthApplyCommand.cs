@@ -112,7 +112,8 @@ internal sealed class AuthApplyCommand : ClientCommand
     }
 
     private static PreviewedChange PreviewOf(AccountChange change) => new(
-        ResultWriter.Text(change.Name),
-        change.Before is { } before ? ResultWriter.Text(before) : null,
-        change.After is { } after ? ResultWriter.Text(after) : null);
+        PreviewedChange.SignOf(change.Before, change.After), ResultWriter.Text(change.Name),
+        () => (TextOf(change.Before), TextOf(change.After)));
+
+    private static string? TextOf(string? value) => value is null ? null : ResultWriter.Text(value);
 }
