@@ -1,26 +1,31 @@
 using System.Runtime.CompilerServices;
+using Lutra.Abstractions.Failures;
 
 namespace Lutra.Abstractions;
 
 /// <summary>
-/// Reads a range in key order, page by page. The number of keys in a page adapts to their size, and is halved if the store refuses a
-/// page as too large.
+/// Reads a range in key order, in pages of about <see cref="PageBytes"/>. A request can limit only the number of keys, so each page
+/// predicts their size for the next, and one that turns out too large is read again with fewer keys.
 /// </summary>
 /// <param name="read">Reads one page.</param>
 internal sealed class RangePager(Func<RangeOperation, CancellationToken, ValueTask<RangeResult>> read)
 {
+    private const int GrowthMax = 32;
+    private const int Shrinkage = 8;
+
+    // A store in this process costs no round trip, and its callers do more work for each key than for each page.
     public RangePager(ILutraClient client, ReadOptions options = default)
-        : this((page, cancellationToken) => client.RangeAsync(page, options, cancellationToken))
-    {
-    }
+        : this((page, cancellationToken) => client.RangeAsync(page, options with { CanShrink = page.Limit > 1 }, cancellationToken)) =>
+        PageKeysMax = client is IRemoteClient ? PageKeysMax : 500;
 
     /// <summary>The size that pages aim at. The default is well below the 4 MiB that gRPC clients and proxies accept by default.</summary>
     public long PageBytes { get; init; } = 2 * 1024 * 1024;
 
-    public int PageKeysMax { get; init; } = 500;
+    /// <summary>The default is high, because etcd counts the whole rest of the range for each page.</summary>
+    public int PageKeysMax { get; init; } = 10_000;
 
-    /// <summary>The number of keys in the first page; null: <see cref="PageKeysMax"/>.</summary>
-    public int? FirstPageKeys { get; init; }
+    /// <summary>The default is low, because nothing is known of the values yet. Null: <see cref="PageKeysMax"/>.</summary>
+    public int? FirstPageKeys { get; init; } = 16;
 
     /// <summary>Whether all pages have the revision of the first. Otherwise a compaction cannot interrupt the reading.</summary>
     public bool PinsRevision { get; init; } = true;
@@ -35,7 +40,8 @@ internal sealed class RangePager(Func<RangeOperation, CancellationToken, ValueTa
         RangeOperation range, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var keysLeft = range.Limit > 0 ? range.Limit : long.MaxValue;
-        long pageKeys = FirstPageKeys ?? PageKeysMax;
+        long firstKeys = Math.Min(FirstPageKeys ?? PageKeysMax, PageKeysMax);
+        var (pageKeys, growth) = (firstKeys, GrowthMax);
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -47,7 +53,14 @@ internal sealed class RangePager(Func<RangeOperation, CancellationToken, ValueTa
             }
             catch (LutraException refused) when (refused.Error == LutraError.TooLarge && pageKeys > 1)
             {
-                pageKeys /= 2;
+                // The large values are still ahead, so pages approach them slowly.
+                (pageKeys, growth) = (Math.Max(1, pageKeys / Shrinkage), 2);
+                continue;
+            }
+            catch (LutraException late) when (late.Error is LutraError.Unavailable or LutraError.Overloaded && pageKeys > firstKeys)
+            {
+                // The server, or a proxy, may have needed too long or too much memory to gather the page.
+                (pageKeys, growth) = (firstKeys, 2);
                 continue;
             }
 
@@ -60,7 +73,7 @@ internal sealed class RangePager(Func<RangeOperation, CancellationToken, ValueTa
 
             var rest = range.Range with { From = KeyAfter(page.KeyValues[^1].Key) };
             range = range with { Range = rest, Revision = PinsRevision ? revision : range.Revision };
-            pageKeys = NextPageKeys(pageKeys, page);
+            pageKeys = Math.Clamp(KeysThatFit(page), 1, Math.Min(pageKeys * growth, PageKeysMax));
         }
     }
 
@@ -74,11 +87,6 @@ internal sealed class RangePager(Func<RangeOperation, CancellationToken, ValueTa
         }
     }
 
-    private long NextPageKeys(long pageKeys, RangeResult page) =>
-        page.KeyValues.Sum(found => (long)found.Key.Length + found.Value.Length) switch
-        {
-            var bytes when bytes > PageBytes => Math.Max(1, Math.Min(pageKeys / 2, pageKeys * PageBytes / bytes)),
-            var bytes when bytes < PageBytes / 2 => Math.Min(PageKeysMax, pageKeys * 2),
-            _ => pageKeys,
-        };
+    private long KeysThatFit(RangeResult page) =>
+        PageBytes * page.KeyValues.Length / Math.Max(1, page.KeyValues.Sum(found => (long)found.Key.Length + found.Value.Length));
 }

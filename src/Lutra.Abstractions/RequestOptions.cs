@@ -12,7 +12,11 @@ public enum Consistency
 
 /// <summary>Options of a read. The default is linearizable.</summary>
 /// <param name="Consistency">How fresh the result must be.</param>
-public readonly record struct ReadOptions(Consistency Consistency = Consistency.Linearizable);
+public readonly record struct ReadOptions(Consistency Consistency = Consistency.Linearizable)
+{
+    /// <summary>The caller asks for fewer keys after <see cref="LutraError.TooLarge"/>, so a client may refuse a huge page.</summary>
+    internal bool CanShrink { get; init; }
+}
 
 /// <summary>
 /// Options of a write. A request that is repeated with the same <see cref="IdempotencyKey"/> within 24 hours is done once and gets the same

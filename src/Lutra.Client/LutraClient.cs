@@ -40,7 +40,8 @@ public sealed class LutraClient : ILutraClient, IRemoteClient, IMeasuredStore, I
     {
     }
 
-    private LutraClient(LutraClientOptions options, LoginSession? session)
+    /// <summary>Creates a client that shares its logins with others of the same credentials.</summary>
+    internal LutraClient(LutraClientOptions options, LoginSession? session)
         : this(options, TransportOf(options, session), session)
     {
     }
@@ -108,7 +109,8 @@ public sealed class LutraClient : ILutraClient, IRemoteClient, IMeasuredStore, I
 
     /// <inheritdoc/>
     public ValueTask<RangeResult> RangeAsync(RangeOperation range, ReadOptions options = default, CancellationToken cancellationToken = default) =>
-        calls.RunAsync(CallSafety.Read, range, (endpoint, stop) => endpoint.RangeAsync(range, options, stop), cancellationToken);
+        calls.RunAsync(
+            CallSafety.Read, range, (endpoint, stop) => endpoint.RangeAsync(range, options, stop), cancellationToken, options.CanShrink);
 
     /// <inheritdoc/>
     public ValueTask<TransactionResult> TransactAsync(

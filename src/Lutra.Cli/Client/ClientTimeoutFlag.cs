@@ -4,7 +4,7 @@ using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Client;
 
-/// <summary>How long a command may take in all: <c>--timeout</c>, otherwise LUTRA_TIMEOUT, otherwise 10 seconds.</summary>
+/// <summary>How long a request may wait for its response: <c>--timeout</c>, otherwise LUTRA_TIMEOUT, otherwise 10 seconds.</summary>
 internal sealed class ClientTimeoutFlag
 {
     private const int SecondsMax = 24 * 60 * 60;

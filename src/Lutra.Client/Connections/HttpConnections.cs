@@ -10,6 +10,9 @@ namespace Lutra.Client.Connections;
 /// <summary>Creates the HTTP handlers of all transports and explains their connection errors.</summary>
 internal static class HttpConnections
 {
+    /// <summary>Limits the memory that a server can make the client allocate for one response or message.</summary>
+    public const int ResponseBytesMax = 512 * 1024 * 1024;
+
     private const int RefusedStream = 7;
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);

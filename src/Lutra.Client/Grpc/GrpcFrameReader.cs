@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using Google.Protobuf;
+using Lutra.Client.Connections;
+using Lutra.Protocol.Etcd;
 
 namespace Lutra.Client.Grpc;
 
@@ -13,9 +15,11 @@ internal sealed class GrpcFrameReader(Stream stream) : IDisposable
     private const int PrefixBytes = GrpcFrames.PrefixBytes;
     private const int BufferBytes = 16 * 1024;
 
-    // The largest accepted message, and the largest allocation before its bytes have arrived.
-    private const int MessageBytesMax = 512 * 1024 * 1024;
+    // The largest allocation before the bytes of a message have arrived.
     private const int GrowthBytesMax = 1024 * 1024;
+
+    // Each of the 128 levels of a nested transaction takes two.
+    private const int DepthMax = 300;
 
     private byte[] buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
     private int start;
@@ -32,14 +36,16 @@ internal sealed class GrpcFrameReader(Stream stream) : IDisposable
         if (!await FillAsync(PrefixBytes, cancellationToken).ConfigureAwait(false))
             return start == end ? null : throw Cut();
         var length = BinaryPrimitives.ReadInt32BigEndian(buffer.AsSpan(start + 1));
-        if (buffer[start] != 0 || length is < 0 or > MessageBytesMax)
+        if (buffer[start] == 0 && length > end - start - PrefixBytes)
+            Attempt.Received(length);
+        if (buffer[start] != 0 || length is < 0 or > HttpConnections.ResponseBytesMax)
             throw new GrpcException(GrpcException.Unavailable, "The server sent an invalid gRPC frame.");
         start += PrefixBytes;
         if (!await FillAsync(length, cancellationToken).ConfigureAwait(false))
             throw Cut();
         try
         {
-            return parse is null ? parser.ParseFrom(buffer.AsSpan(start, length)) : parse(buffer.AsMemory(start, length));
+            return parse is null ? Parse(parser, length) : parse(buffer.AsMemory(start, length));
         }
         catch (Exception broken) when (broken is InvalidProtocolBufferException or IndexOutOfRangeException)
         {
@@ -65,6 +71,21 @@ internal sealed class GrpcFrameReader(Stream stream) : IDisposable
 
     private static GrpcException Cut() => new(GrpcException.Unavailable, "The response is truncated in the middle of a message.");
 
+    private T Parse<T>(MessageParser<T> parser, int length)
+        where T : IMessage<T>
+    {
+        try
+        {
+            return parser.ParseFrom(buffer.AsSpan(start, length));
+        }
+        catch (InvalidProtocolBufferException) when (typeof(T) == typeof(TxnResponse))
+        {
+            // The parser stops at 100 levels, and only its slower form for streams takes another limit.
+            using var deep = CodedInputStream.CreateWithLimits(new MemoryStream(buffer, start, length), int.MaxValue, DepthMax);
+            return parser.ParseFrom(deep);
+        }
+    }
+
     // Returns false if the stream ends first.
     private async ValueTask<bool> FillAsync(int wanted, CancellationToken cancellationToken)
     {
@@ -75,6 +96,8 @@ internal sealed class GrpcFrameReader(Stream stream) : IDisposable
             if (read == 0)
                 return false;
             end += read;
+            if (wanted > PrefixBytes)
+                Attempt.Received(wanted);
         }
 
         return true;

@@ -37,12 +37,15 @@ public sealed record LutraClientOptions
     /// <summary>User name and password, or a token file, if authentication is enabled. Default: none.</summary>
     public ClientCredentials? Credentials { get; init; }
 
-    /// <summary>The limit for a call with all its retries. Default: 10 seconds, longer than an election.</summary>
+    /// <summary>
+    /// The limit for a call with all its retries. It does not interrupt a response that keeps arriving. Default: 10 seconds, longer than an
+    /// election.
+    /// </summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// The limit for one attempt of a call that can be retried, so that a hanging server does not use up <see cref="Timeout"/>. Default: 4
-    /// seconds. Lease renewals get a quarter of it.
+    /// How long a server may be silent during a call that can be retried, so that a hanging one does not use up <see cref="Timeout"/>.
+    /// Default: 4 seconds. Lease renewals get a quarter of it.
     /// </summary>
     public TimeSpan AttemptTimeout { get; init; } = TimeSpan.FromSeconds(4);
 

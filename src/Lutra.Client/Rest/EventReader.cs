@@ -5,7 +5,8 @@ using System.Text;
 namespace Lutra.Client.Rest;
 
 /// <summary>Reads Server-Sent Events (WHATWG HTML, section 9.2) with one data line per message, as Lutra sends them.</summary>
-internal sealed class EventReader(Stream stream, int lineBytesMax)
+/// <param name="received">Called for each part of an unfinished line.</param>
+internal sealed class EventReader(Stream stream, int lineBytesMax, Action received)
 {
     private readonly PipeReader pipe = PipeReader.Create(stream);
 
@@ -39,10 +40,10 @@ internal sealed class EventReader(Stream stream, int lineBytesMax)
 
     private async ValueTask<byte[]?> ReadLineAsync(CancellationToken cancellationToken)
     {
-        while (true)
+        for (var searched = 0L; ;)
         {
             var read = await pipe.ReadAsync(cancellationToken).ConfigureAwait(false);
-            if (read.Buffer.PositionOf((byte)'\n') is { } end)
+            if (read.Buffer.Slice(searched).PositionOf((byte)'\n') is { } end)
             {
                 var line = read.Buffer.Slice(0, end).ToArray();
                 pipe.AdvanceTo(read.Buffer.GetPosition(1, end));
@@ -53,6 +54,8 @@ internal sealed class EventReader(Stream stream, int lineBytesMax)
                 return null;
             if (read.Buffer.Length > lineBytesMax)
                 throw new IOException($"a message has more than {lineBytesMax} bytes");
+            received();
+            searched = read.Buffer.Length;
             pipe.AdvanceTo(read.Buffer.Start, read.Buffer.End);
         }
     }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
@@ -213,9 +214,11 @@ internal sealed class RestEndpoint(HttpClient http, Uri endpoint) : ILutraClient
             request.Headers.TryAddWithoutValidation(LutraHeaders.IdempotencyKey, idempotencyKey);
         try
         {
-            using var response = await http.SendAsync(request, HttpCompletionOption.ResponseContentRead, cancellationToken).ConfigureAwait(false);
+            using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken)
+                .ConfigureAwait(false);
             IsDegraded = response.Headers.Contains(LutraHeaders.Degraded);
-            return new Answer(response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false), RevisionOf(response));
+            var body = await ReadAsync(response.Content, cancellationToken).ConfigureAwait(false);
+            return new Answer(response.StatusCode, body, RevisionOf(response));
         }
         catch (HttpRequestException failure) when (HttpConnections.IsBeforeSending(failure))
         {
@@ -230,6 +233,22 @@ internal sealed class RestEndpoint(HttpClient http, Uri endpoint) : ILutraClient
                     LutraError.Unavailable,
                     HttpConnections.RejectionIn(failure) is { } reason ? $"{name} did not respond: {reason}." : $"The connection to {name} was lost before the response arrived.", failure);
         }
+    }
+
+    private async ValueTask<byte[]> ReadAsync(HttpContent content, CancellationToken cancellationToken)
+    {
+        var stream = await content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
+        var body = new ArrayBufferWriter<byte>();
+        while (await stream.ReadAsync(body.GetMemory(), cancellationToken).ConfigureAwait(false) is > 0 and var count)
+        {
+            body.Advance(count);
+            var sizeBytes = content.Headers.ContentLength ?? body.WrittenCount;
+            Attempt.Received(sizeBytes);
+            if (sizeBytes > http.MaxResponseContentBufferSize)
+                throw new IOException($"The response has more than {http.MaxResponseContentBufferSize} bytes.");
+        }
+
+        return body.WrittenSpan.ToArray();
     }
 
     private static Revision RevisionOf(HttpResponseMessage response) =>

@@ -4,6 +4,7 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
+using Lutra.Client.Connections;
 using Lutra.Protocol.Http;
 using Lutra.Protocol.Json;
 using Lutra.Protocol.Watches;
@@ -13,8 +14,6 @@ namespace Lutra.Client.Rest;
 /// <summary>A watch at one server until the connection ends or the server has lost its leader.</summary>
 internal sealed class RestWatch(HttpClient http, string baseAddress, string name)
 {
-    private const int MessageBytesMax = 512 * 1024 * 1024;
-
     // The server reports progress at least this often.
     private const int ProgressSeconds = 15;
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(3 * ProgressSeconds);
@@ -37,7 +36,7 @@ internal sealed class RestWatch(HttpClient http, string baseAddress, string name
 
         var stream = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
         await using var streamScope = stream.ConfigureAwait(false);
-        var events = new EventReader(stream, MessageBytesMax);
+        var events = new EventReader(stream, HttpConnections.ResponseBytesMax, received: () => silence.CancelAfter(Silence));
         while (true)
         {
             silence.CancelAfter(Silence);

@@ -13,31 +13,34 @@ namespace Lutra.Client.Retry;
 internal sealed class CallLoop(
     IReadOnlyList<ILutraClient> endpoints, LutraClientOptions options, EndpointHealth health, ClientLifetime life, LoginSession? session = null)
 {
+    private const int PageBytesMax = 16 * 1024 * 1024;
+
     private static readonly StoreDiagnostics Diagnostics = StoreDiagnostics.Client;
 
     /// <summary>Runs a call that concerns no keys.</summary>
     public ValueTask<T> RunAsync<T>(
         CallSafety safety, Func<ILutraClient, CancellationToken, ValueTask<T>> call, CancellationToken cancellationToken,
-        [CallerMemberName] string method = "") => RunAsync(safety, request: null, call, cancellationToken, method);
+        [CallerMemberName] string method = "") => RunAsync(safety, request: null, call, cancellationToken, method: method);
 
     /// <param name="request">Has the keys to name if access is denied.</param>
+    /// <param name="canShrink">See <see cref="ReadOptions.CanShrink"/>.</param>
     /// <param name="method">The client's method, for traces and metrics.</param>
     public ValueTask<T> RunAsync<T>(
         CallSafety safety, Operation? request, Func<ILutraClient, CancellationToken, ValueTask<T>> call,
-        CancellationToken cancellationToken, [CallerMemberName] string method = "") =>
+        CancellationToken cancellationToken, bool canShrink = false, [CallerMemberName] string method = "") =>
         Diagnostics.IsEnabled
-            ? Diagnostics.RunAsync(method, target => TryServersAsync(safety, request, call, target, cancellationToken))
-            : TryServersAsync(safety, request, call, null, cancellationToken);
+            ? Diagnostics.RunAsync(method, target => TryServersAsync(safety, request, call, canShrink, target, cancellationToken))
+            : TryServersAsync(safety, request, call, canShrink, null, cancellationToken);
 
     private async ValueTask<T> TryServersAsync<T>(
-        CallSafety safety, Operation? request, Func<ILutraClient, CancellationToken, ValueTask<T>> call, CallTarget? target,
+        CallSafety safety, Operation? request, Func<ILutraClient, CancellationToken, ValueTask<T>> call, bool canShrink, CallTarget? target,
         CancellationToken cancellationToken)
     {
         if (life.HasEnded)
             throw ClientLifetime.Stopped();
         cancellationToken.ThrowIfCancellationRequested();
         using var deadline = new CancellationTokenSource(options.Timeout, options.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken, life.Ended);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, life.Ended);
         var turns = new EndpointRotation(endpoints.Count, health.Preferred);
         LutraException? unknown = null;
         LutraException? tlsRefusal = null;
@@ -53,7 +56,9 @@ internal sealed class CallLoop(
             LutraException failure;
             try
             {
-                var result = await AttemptAsync(safety, call, index, failures / endpoints.Count, either.Token, cancellationToken).ConfigureAwait(false);
+                var result = await AttemptAsync(
+                    safety, call, canShrink, index, failures / endpoints.Count, deadline.Token, stop.Token, cancellationToken)
+                    .ConfigureAwait(false);
                 health.Succeeded(index, wasFirstChoice: failures == 0);
                 return result;
             }
@@ -100,7 +105,8 @@ internal sealed class CallLoop(
                 failure = new LutraException(failure.Error, $"{failure.Message} An earlier attempt failed: {reason}", failure);
             absent = EndpointHealth.IsAbsent(failure) ? absent + 1 : 0;
             var wait = options.Retry.Decide(safety, failure.Error, failures, endpoints.Count, options.Random.NextDouble());
-            if (wait is null || health.IsHopeless(absent, started) || life.HasEnded || !await WaitAsync(wait.Value, either.Token).ConfigureAwait(false))
+            if (wait is null || health.IsHopeless(absent, started) || life.HasEnded
+                || !await WaitAsync(wait.Value, deadline.Token, stop.Token).ConfigureAwait(false))
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 throw Final(safety, Refusals.Explain(WithRefusal(failure, tlsRefusal), options.Credentials, options.Tls, request), unknown);
@@ -109,24 +115,33 @@ internal sealed class CallLoop(
     }
 
     private async ValueTask<T> AttemptAsync<T>(
-        CallSafety safety, Func<ILutraClient, CancellationToken, ValueTask<T>> call, int index, int round, CancellationToken either, CancellationToken cancellationToken)
+        CallSafety safety, Func<ILutraClient, CancellationToken, ValueTask<T>> call, bool canShrink, int index, int round,
+        CancellationToken deadline, CancellationToken stop, CancellationToken cancellationToken)
     {
         // A write that cannot be repeated gets all the remaining time: giving up early would only make its outcome unknown.
         var time = safety == CallSafety.WriteOnce ? options.Timeout : options.AttemptTimeout;
-        using var timeout = new CancellationTokenSource(time, options.Time);
-        using var all = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, either);
+
+        // A write has been applied whatever the size of its response.
+        var bytesMax = safety != CallSafety.Read ? long.MaxValue : canShrink ? PageBytesMax : HttpConnections.ResponseBytesMax;
+        using var attempt = new Attempt(options.Time, time, bytesMax, deadline, stop);
         var mayBeDone = false;
         try
         {
-            await health.CheckAsync(index, safety, round, all.Token).ConfigureAwait(false);
+            await health.CheckAsync(index, safety, round, attempt.Token).ConfigureAwait(false);
             mayBeDone = safety != CallSafety.Read;
-            return await call(endpoints[index], all.Token).ConfigureAwait(false);
+            return await call(endpoints[index], attempt.Token).ConfigureAwait(false);
         }
         catch (Exception broken) when (life.Caused(broken, cancellationToken))
         {
             throw mayBeDone
                 ? new LutraException(LutraError.OutcomeUnknown, "This client was disposed before the response arrived: the write may or may not have been applied.", broken)
                 : ClientLifetime.Stopped(broken);
+        }
+        catch (LutraException broken)
+            when (canShrink && attempt.HasResponseBegun && broken is { Error: LutraError.Unavailable, InnerException: not null })
+        {
+            // A server that needs the memory breaks off a large response that is read slowly, and would do so again.
+            throw new LutraException(LutraError.TooLarge, broken.Message, broken);
         }
         catch (OperationCanceledException late) when (!cancellationToken.IsCancellationRequested)
         {
@@ -139,15 +154,16 @@ internal sealed class CallLoop(
     }
 
     // Returns false if the time is up.
-    private async ValueTask<bool> WaitAsync(TimeSpan wait, CancellationToken either)
+    private async ValueTask<bool> WaitAsync(TimeSpan wait, CancellationToken deadline, CancellationToken stop)
     {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline, stop);
         if (either.IsCancellationRequested)
             return false;
         if (wait == TimeSpan.Zero)
             return true;
         try
         {
-            await Task.Delay(wait, options.Time, either).ConfigureAwait(false);
+            await Task.Delay(wait, options.Time, either.Token).ConfigureAwait(false);
             return true;
         }
         catch (OperationCanceledException)

@@ -12,8 +12,6 @@ namespace Lutra.Client.Grpc;
 /// </summary>
 public sealed class GrpcTransport : IClientTransport
 {
-    private const int AnswerSizeBytesMax = 512 * 1024 * 1024;
-
     private readonly Func<string?>? token;
     private readonly HttpMessageInvoker calls;
     private readonly HttpClient http;
@@ -35,7 +33,11 @@ public sealed class GrpcTransport : IClientTransport
         hasUser = session is not null;
         var handler = WithLogin(HttpConnections.Handler(tls, names), session);
         calls = new HttpMessageInvoker(handler);
-        http = new HttpClient(new Http2Only(handler), disposeHandler: false) { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = AnswerSizeBytesMax };
+        http = new HttpClient(new Http2Only(handler), disposeHandler: false)
+        {
+            Timeout = Timeout.InfiniteTimeSpan,
+            MaxResponseContentBufferSize = HttpConnections.ResponseBytesMax,
+        };
         plain = new Lazy<RestTransport>(() => new RestTransport(tls, names, session));
     }
 

@@ -7,9 +7,6 @@ namespace Lutra.Client.Rest;
 /// <summary>REST over HTTP/1.1 with persistent connections.</summary>
 public sealed class RestTransport : IClientTransport
 {
-    // Limits the memory that a server can make the client allocate. Calls with larger answers fail.
-    private const int AnswerSizeBytesMax = 512 * 1024 * 1024;
-
     private readonly HttpMessageHandler connections;
     private readonly LoginSession? session;
 
@@ -25,7 +22,7 @@ public sealed class RestTransport : IClientTransport
         (connections, this.session) = (HttpConnections.Handler(tls, names), session);
 
     /// <inheritdoc/>
-    public ILutraClient Open(Uri endpoint) => Open(endpoint, AnswerSizeBytesMax);
+    public ILutraClient Open(Uri endpoint) => Open(endpoint, HttpConnections.ResponseBytesMax);
 
     internal RestEndpoint Open(Uri endpoint, int answerSizeBytesMax)
     {

@@ -8,8 +8,6 @@ internal static class KeyDifference
 {
     // etcd counts the whole rest of the range for each page, so its pages are large.
     private const int PageBytes = 6 * 1024 * 1024;
-    private const int PageKeysMax = 10_000;
-    private const int FirstPageKeys = 8;
 
     /// <summary>
     /// The first key that only one side has, or that has another value, revision, version or lease; null if there is none.
@@ -17,8 +15,8 @@ internal static class KeyDifference
     public static async Task<byte[]?> FindAsync(LutraNode node, SourceMember member, long revision, CancellationToken stop)
     {
         var all = new RangeOperation(KeyRange.All, Revision: new(revision));
-        var source = new RangePager(ReadAsync) { PageBytes = PageBytes, PageKeysMax = PageKeysMax, FirstPageKeys = FirstPageKeys };
-        var store = new RangePager(node, new ReadOptions(Consistency.Local)) { FirstPageKeys = FirstPageKeys };
+        var source = new RangePager(ReadAsync) { PageBytes = PageBytes };
+        var store = new RangePager(node, new ReadOptions(Consistency.Local));
         await using var ours = store.KeysAsync(all, stop).GetAsyncEnumerator(stop);
         await foreach (var theirs in source.KeysAsync(all, stop))
         {

@@ -59,8 +59,8 @@ namespace Lutra.Protocol.Json;
 [JsonSerializable(typeof(HealthReply))]
 internal sealed partial class LutraJson : JsonSerializerContext
 {
-    /// <summary>The maximum nesting depth of a body.</summary>
-    public const int DepthMax = 64;
+    /// <summary>The maximum nesting depth of a body. Each of the 128 levels of a nested transaction takes three.</summary>
+    public const int DepthMax = 450;
 
     /// <summary>For reading requests.</summary>
     public static readonly LutraJson Strict = new(OptionsFor(JsonUnmappedMemberHandling.Disallow));

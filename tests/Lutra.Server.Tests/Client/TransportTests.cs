@@ -98,6 +98,23 @@ public sealed class TransportTests : IAsyncLifetime
     [Theory]
     [InlineData(LutraTransport.Grpc)]
     [InlineData(LutraTransport.Rest)]
+    public async Task Transactions_nest_128_deep(LutraTransport transport)
+    {
+        await using var client = Client(transport);
+        var deepest = new TransactionOperation([], [], []);
+        for (var depth = 1; depth < 128; depth++)
+            deepest = new TransactionOperation([], [deepest], []);
+        var (result, levels) = (await client.TransactAsync(deepest, cancellationToken: Stop), 1);
+        for (; result.Results is [TransactionResult inner]; result = inner)
+            levels++;
+        Assert.Equal(128, levels);
+        var deeper = client.TransactAsync(new TransactionOperation([], [deepest], []), cancellationToken: Stop).AsTask();
+        Assert.Equal(LutraError.TooLarge, (await Assert.ThrowsAsync<LutraException>(() => deeper)).Error);
+    }
+
+    [Theory]
+    [InlineData(LutraTransport.Grpc)]
+    [InlineData(LutraTransport.Rest)]
     public async Task C07_a_write_with_an_idempotency_key_is_applied_once(LutraTransport transport)
     {
         await using var client = Client(transport);

@@ -12,10 +12,6 @@ namespace Lutra.Cli.Commands.Keys;
 /// <summary>Reads a range page by page and prints the keys that match, so it needs nothing from the server that etcd lacks.</summary>
 internal sealed class SearchCommand : ClientCommand
 {
-    // Any value may be large, also after a million small ones, and a request cannot limit the bytes of its page.
-    private const int FirstPageKeys = 16;
-    private const int PageKeysMax = 64;
-
     private readonly Argument<string> text = new("text") { Description = "What to find, in any case, and also where JSON has escaped it" };
     private readonly KeySelection keys = new(KeyForms.Range);
     private readonly ShowValuesOption values = new() { Description = "Show the matches, without masks [default: masked, on a terminal]" };
@@ -40,7 +36,7 @@ internal sealed class SearchCommand : ClientCommand
         var search = new TextSearch(wanted);
         var options = local.Of(parsed);
         var (ranges, total) = await ReadableAsync(client, parsed, options, cancellationToken);
-        var pager = new RangePager(client, options) { FirstPageKeys = FirstPageKeys, PageKeysMax = PageKeysMax, PinsRevision = false };
+        var pager = new RangePager(client, options) { PinsRevision = false };
         var searched = 0L;
         var matches = 0L;
         try

@@ -7,6 +7,7 @@ using System.Text.Json;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Lutra.Protocol.Etcd;
+using Lutra.Protocol.Json;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Transport.Port;
 
@@ -18,8 +19,6 @@ namespace Lutra.Server.Etcd.Gateway;
 /// </summary>
 internal static class GatewayJson
 {
-    // A nested transaction takes three levels.
-    private const int DepthMax = 450;
     private const int ReasonMax = 300;
     private const NumberStyles Numbers = NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
 
@@ -30,7 +29,7 @@ internal static class GatewayJson
             return [];
         try
         {
-            var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = DepthMax });
+            var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = LutraJson.DepthMax });
             reader.Read();
             var message = ReadMessage(ref reader, shape);
 

@@ -6,8 +6,6 @@ namespace Lutra.Cli.Commands.Shell.Verbs;
 
 internal static class KeyVerbs
 {
-    private const int PageSize = 1000;
-
     public static readonly IReadOnlyList<Verb> All =
     [
         new(["put", "set"], "put <key> <value>", "writes a key", static (shell, words, stop) => words is [var key, var value] ? PutAsync(shell, key, value, stop) : null, TakesKeys: true)
@@ -131,7 +129,7 @@ internal static class KeyVerbs
     {
         var range = new RangeOperation(KeyRange.Prefix(Bytes(prefix)), KeysOnly: !withValues);
         var any = false;
-        await foreach (var each in new RangePager(shell.Client) { PageKeysMax = PageSize }.KeysAsync(range, stop))
+        await foreach (var each in new RangePager(shell.Client).KeysAsync(range, stop))
         {
             var key = ResultWriter.Text(each.Key.Span);
             shell.WriteLine(withValues ? $"{key} = {ResultWriter.Text(each.Value.Span)}" : key);

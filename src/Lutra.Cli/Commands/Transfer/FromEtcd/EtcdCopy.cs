@@ -128,10 +128,8 @@ internal sealed class EtcdCopy(
     /// <summary>Whether a key of the target has a lease that etcd does not have, as a lock that is held here does.</summary>
     private async Task<bool> HasOwnLeaseAsync(KeyValue ours) => ours.Lease != 0 && !await leases.CopyAsync(ours.Lease, cancellationToken);
 
-    // The first page is small, because etcd holds a whole response in memory and the size of the values is not known yet.
     private IAsyncEnumerable<KeyValue> KeysOf(ILutraClient store, KeyRange range, Revision revision) =>
-        new RangePager(store) { FirstPageKeys = 50, PageKeysMax = 5000 }
-            .KeysAsync(new RangeOperation(range, Revision: revision), cancellationToken);
+        new RangePager(store).KeysAsync(new RangeOperation(range, Revision: revision), cancellationToken);
 
     /// <summary>Moves to the next key whose lease, if any, still exists.</summary>
     private async Task<bool> NextAsync(IAsyncEnumerator<KeyValue> theirs, Action<double> moved)
