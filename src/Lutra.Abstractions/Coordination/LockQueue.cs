@@ -11,10 +11,8 @@ namespace Lutra.Abstractions.Coordination;
 /// </summary>
 internal sealed class LockQueue(ILutraClient client, string name)
 {
-    // The first read usually suffices. Only many unrelated keys below the name need more.
+    // The first read usually suffices. Only unrelated keys below the name need more.
     private const int FirstPage = 2;
-    private const int KeysPerPage = 1000;
-    private const int ValuesPerPage = 20;
 
     private readonly byte[] prefix = name.Length > 0
         ? Encoding.UTF8.GetBytes($"{ApplicationPrefix.Qualify(client, name)}/")
@@ -45,42 +43,50 @@ internal sealed class LockQueue(ILutraClient client, string name)
         return (null, seenAt ?? default);
     }
 
-    /// <summary>Reads the entries page by page in the order of their create revisions. A page may contain none.</summary>
+    /// <summary>Reads the entries in the order of their create revisions: the first ones, and then the rest. Either may be none.</summary>
     /// <param name="upTo">Skip entries with higher create revisions; none: all.</param>
     public async IAsyncEnumerable<(ImmutableArray<KeyValue> Entries, Revision ReadAt)> ReadAsync(
         bool newestFirst, Revision upTo, bool keysOnly, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var page = new RangeOperation(
+        var first = new RangeOperation(
             Range, FirstPage, Sort: SortTarget.CreateRevision, Descending: newestFirst, KeysOnly: keysOnly, MaxCreateRevision: upTo);
+        var found = await client.RangeAsync(first, cancellationToken).ConfigureAwait(false);
+        if (keysOnly && LackLeases(found.KeyValues))
+            found = await client.RangeAsync(first with { KeysOnly = false }, cancellationToken).ConfigureAwait(false);
         HashSet<Revision> seen = [];
-        var hasSeenLease = false;
-        while (true)
-        {
-            var found = await client.RangeAsync(page, cancellationToken: cancellationToken).ConfigureAwait(false);
+        yield return (NewEntries(found.KeyValues), found.Revision);
+        if (found.KeyValues.Length < FirstPage)
+            yield break;
 
-            // etcd 3.7 omits leases along with the values, and then an entry cannot be told from other data.
-            hasSeenLease |= found.KeyValues.Any(static candidate => candidate.Lease != 0);
-            if (page.KeysOnly && !hasSeenLease && found.KeyValues.Any(candidate => MayBeEntry(candidate.Key.Span)))
+        // The store would sort the whole range again for each page, so the rest is read in the order of keys. Entries that were created
+        // meanwhile are left out, because an earlier one of them could have been missed.
+        var newest = upTo == default ? found.Revision : upTo;
+        var rest = await CandidatesAsync(keysOnly).ConfigureAwait(false);
+        if (keysOnly && LackLeases(rest))
+            rest = await CandidatesAsync(withoutValues: false).ConfigureAwait(false);
+        var order = newestFirst ? -1 : 1;
+        yield return (NewEntries(rest.OrderBy(each => order * each.CreateRevision.Value)), found.Revision);
+
+        ImmutableArray<KeyValue> NewEntries(IEnumerable<KeyValue> keys) =>
+            [.. keys.Where(candidate => IsEntry(candidate) && seen.Add(candidate.CreateRevision))];
+
+        async Task<List<KeyValue>> CandidatesAsync(bool withoutValues)
+        {
+            List<KeyValue> candidates = [];
+            var pager = new RangePager(client) { PinsRevision = false };
+            await foreach (var key in pager.KeysAsync(new(Range, KeysOnly: withoutValues), cancellationToken).ConfigureAwait(false))
             {
-                page = page with { KeysOnly = false, Limit = Math.Min(page.Limit, ValuesPerPage) };
-                continue;
+                if (key.CreateRevision <= newest && MayBeEntry(key.Key.Span))
+                    candidates.Add(key);
             }
 
-            yield return ([.. found.KeyValues.Where(candidate => IsEntry(candidate) && seen.Add(candidate.CreateRevision))], found.Revision);
-            if (found.KeyValues.Length < page.Limit)
-                yield break;
-
-            // Continues at the last revision, not after it: a transaction may have created more keys than fit in the page.
-            var last = found.KeyValues[^1].CreateRevision;
-            var isStuck = last == (newestFirst ? page.MaxCreateRevision : page.MinCreateRevision);
-            page = page with
-            {
-                Limit = isStuck ? page.Limit * 2 : Math.Max(page.Limit, page.KeysOnly ? KeysPerPage : ValuesPerPage),
-                MaxCreateRevision = newestFirst ? last : upTo,
-                MinCreateRevision = newestFirst ? default : last,
-            };
+            return candidates;
         }
     }
+
+    // etcd 3.7 omits leases along with the values, and then an entry cannot be told from other data.
+    private bool LackLeases(IReadOnlyList<KeyValue> keys) =>
+        keys.All(static key => key.Lease == 0) && keys.Any(key => MayBeEntry(key.Key.Span));
 
     private static byte[] SuffixOf(long lease) => Encoding.ASCII.GetBytes(lease.ToString("x", CultureInfo.InvariantCulture));
 
