@@ -35,6 +35,19 @@ public sealed class LoginTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_commands_of_a_shell_share_its_login_unless_they_name_a_user()
+    {
+        await served.Node.Users.ChangeAsync(new EnableAuth());
+        using var shell = LutraProcess.Start("shell", "-s", served.Address, "--user", "root:secret", "--timeout", "60s");
+        await shell.WriteAsync("lutra put a 1\nlutra put b 2\nget a\nlutra get b\nlutra put c 3 --user root:typo\n");
+        shell.EndInput();
+        await shell.ExitedAsync(TimeSpan.FromMinutes(2));
+        await served.Node.Users.ChangeAsync(new DisableAuth());
+        Assert.Equal(["a", "b"], await served.Node.ListAsync("").Select(each => each.KeyText()).ToListAsync());
+        Assert.Equal(2, await served.CountCallsAsync("Authenticate"));
+    }
+
+    [Fact]
     public async Task A_token_file_replaces_the_user_and_its_faults_are_named()
     {
         await served.Node.Users.ChangeAsync(new EnableAuth());

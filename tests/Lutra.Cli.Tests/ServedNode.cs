@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Lutra.Server;
 
 namespace Lutra.Cli.Tests;
@@ -30,6 +31,14 @@ internal sealed class ServedNode : IAsyncDisposable
         });
         await node.WaitUntilReadyAsync();
         return new ServedNode(folder, node, server);
+    }
+
+    /// <summary>How often a gRPC method, such as Range, has been called. Needs a store without users.</summary>
+    public async Task<int> CountCallsAsync(string method)
+    {
+        using var http = new HttpClient();
+        var metrics = await http.GetStringAsync(new Uri($"http://{Address}/metrics"));
+        return int.Parse(Regex.Match(metrics, $@"grpc_server_started_total\{{.*grpc_method=""{method}"".*\}} (\d+)").Groups[1].Value);
     }
 
     public async ValueTask DisposeAsync()

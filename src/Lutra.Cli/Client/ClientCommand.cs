@@ -1,6 +1,8 @@
 using System.CommandLine;
+using System.Runtime.CompilerServices;
 using Lutra.Cli.Output;
 using Lutra.Client;
+using Lutra.Client.Login;
 
 namespace Lutra.Cli.Client;
 
@@ -27,6 +29,9 @@ internal abstract class ClientCommand : Command
 
     // A node may wait 4 seconds for the report of a slow member.
     private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(10);
+
+    // The commands at a prompt have its credentials, and so need not log in again.
+    private static readonly ConditionalWeakTable<ClientCredentials, LoginSession> Logins = [];
 
     private readonly ClientTimeoutFlag timeout = new();
     private readonly ClientTlsFlags tls = new();
@@ -93,8 +98,8 @@ internal abstract class ClientCommand : Command
     /// <param name="waitsForStart">Keep trying for a moment if the servers refuse connections.</param>
     protected LutraClient Connect(IReadOnlyList<string> to, ParseResult parsed, bool waitsForStart = true)
     {
-        var secured = TlsOf(parsed);
-        return new(new LutraClientOptions
+        var (secured, credentials) = (TlsOf(parsed), UserOf(parsed));
+        var options = new LutraClientOptions
         {
             Endpoints = [.. Known(to).Select(server => Endpoints.Parse(server, secured is null ? "http" : "https"))],
             Timeout = TimeoutOf(parsed),
@@ -102,10 +107,11 @@ internal abstract class ClientCommand : Command
                 : SessionWithout(parsed, "--timeout") is { } session ? session.ConnectTimeout : timeout.ConnectTimeoutOf(parsed),
             Tls = secured,
             TlsNames = ClientTlsFlags.Names,
-            Credentials = UserOf(parsed),
+            Credentials = credentials,
             Transport = TransportOf(parsed),
             OnFailureReport = ErrorOutput.Show,
-        });
+        };
+        return new(options, credentials is null ? null : Logins.GetValue(credentials, static each => new LoginSession(each)));
     }
 
     /// <summary>Asks for reports with the same options.</summary>

@@ -23,7 +23,9 @@ internal sealed class StoredEnvironment(ILutraClient client, string[] prefixes, 
     private const int VariableBytesMax = 128 * 1024;
     private const int TotalBytesMax = 1024 * 1024;
 
-    private const int DecryptedMax = 1024;
+
+    // No read has more, so a full cache costs at most one read's decryptions.
+    private const int DecryptedMax = StoredSettings.KeysMax;
 
     // Loaders, shells and runtimes take code, or the places where they look for it, from these.
     private static readonly string[] CodePrefixes = ["LD_", "DYLD_", "BASH_", "CORECLR_", "COR_", "COMPlus_", "DOTNET_ROOT", "GIT_CONFIG"];
