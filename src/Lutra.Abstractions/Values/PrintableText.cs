@@ -10,24 +10,30 @@ internal static class PrintableText
     /// <param name="text">Any text.</param>
     /// <param name="keepsLines">Line ends and tabs stay. Otherwise the result is one line.</param>
     public static string Of(string text, bool keepsLines = false) =>
-        text.Any(char.IsControl) ? Of(Encoding.UTF8.GetBytes(text), keepsLines) : text;
+        text.AsSpan().ContainsAnyInRange('\0', '\x1f') || text.AsSpan().ContainsAnyInRange('\x7f', '\x9f')
+            ? Of(Encoding.UTF8.GetBytes(text), keepsLines)
+            : text;
 
     public static string Of(ReadOnlySpan<byte> bytes, bool keepsLines = false)
     {
-        var text = new StringBuilder();
-        while (!bytes.IsEmpty)
+        StringBuilder? text = null;
+        var (copied, at) = (0, 0);
+        while (bytes[at..].IndexOfAnyExceptInRange((byte)' ', (byte)'~') is >= 0 and var plain)
         {
-            var status = Rune.DecodeFromUtf8(bytes, out var rune, out var consumed);
-            var isLayout = keepsLines && (rune.Value is '\n' or '\t' || bytes.StartsWith("\r\n"u8));
+            var rest = bytes[(at + plain)..];
+            var status = Rune.DecodeFromUtf8(rest, out var rune, out var consumed);
+            var isLayout = keepsLines && (rune.Value is '\n' or '\t' || rest.StartsWith("\r\n"u8));
+            at += plain + consumed;
             if (status == OperationStatus.Done && (isLayout || !Rune.IsControl(rune)))
-                text.Append(rune.ToString());
-            else
-                foreach (var odd in bytes[..consumed])
-                    text.Append(CultureInfo.InvariantCulture, $"\\x{odd:x2}");
-            bytes = bytes[consumed..];
+                continue;
+            (text ??= new()).Append(Encoding.UTF8.GetString(bytes[copied..(at - consumed)]));
+            foreach (var odd in rest[..consumed])
+                text.Append(CultureInfo.InvariantCulture, $"\\x{odd:x2}");
+            copied = at;
         }
 
-        return text.ToString();
+        var end = Encoding.UTF8.GetString(bytes[copied..]);
+        return text?.Append(end).ToString() ?? end;
     }
 
     /// <summary>Cuts a longer text, and marks the cut.</summary>

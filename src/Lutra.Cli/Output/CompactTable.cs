@@ -1,3 +1,4 @@
+using System.Text;
 using Spectre.Console;
 
 namespace Lutra.Cli.Output;
@@ -13,7 +14,7 @@ internal static class CompactTable
     public static IEnumerable<string> Lines(IReadOnlyList<string> columns, IReadOnlyList<IReadOnlyList<string>> rows, int width)
     {
         IReadOnlyList<string>[] all = [columns, .. rows];
-        int[] widths = [.. Enumerable.Range(0, columns.Count - 1).Select(column => all.Max(row => row[column].GetCellWidth()))];
+        int[] widths = [.. Enumerable.Range(0, columns.Count - 1).Select(column => all.Max(row => WidthOf(row[column])))];
         return Padded(columns, widths).Length + columns[^1].Length <= width
             ? all.SelectMany(row => Aligned(row, widths, width))
             : rows.SelectMany(row => Fields(columns, row, width));
@@ -23,7 +24,9 @@ internal static class CompactTable
     public static string Padded(IReadOnlyList<string> row, int[] widths) =>
         string.Concat(widths.Select((cellWidth, column) => Pad(row[column], cellWidth) + Gap));
 
-    private static string Pad(string cell, int width) => cell + new string(' ', Math.Max(0, width - cell.GetCellWidth()));
+    public static string Pad(string cell, int width) => cell + new string(' ', Math.Max(0, width - WidthOf(cell)));
+
+    public static int WidthOf(string cell) => Ascii.IsValid(cell) ? cell.Length : cell.GetCellWidth();
 
     private static IEnumerable<string> Aligned(IReadOnlyList<string> row, int[] widths, int width)
     {

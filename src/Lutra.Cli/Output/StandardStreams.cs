@@ -11,6 +11,9 @@ internal static class StandardStreams
 {
     private const int OutputDescriptor = 1;
 
+    // A longer text takes several system calls.
+    private const int BufferLength = 16 * 1024;
+
     /// <summary>Standard output for bytes.</summary>
     public static Stream Output { get; } =
         Console.IsOutputRedirected && !OperatingSystem.IsWindows() ? new StandardStream(OutputDescriptor) : Console.OpenStandardOutput();
@@ -24,11 +27,12 @@ internal static class StandardStreams
     /// <summary>Call once at the start of the process.</summary>
     public static void Install()
     {
-        Console.OutputEncoding = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
+        var utf8 = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
+        Console.OutputEncoding = utf8;
         if (Console.IsOutputRedirected)
-            Console.SetOut(new StreamWriter(Output, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false)) { AutoFlush = true });
+            Console.SetOut(new StreamWriter(Output, utf8, BufferLength) { AutoFlush = true });
         if (Console.IsErrorRedirected)
-            Console.SetError(new StreamWriter(new ErrorStream(Console.OpenStandardError()), new UTF8Encoding(encoderShouldEmitUTF8Identifier: false)) { AutoFlush = true });
+            Console.SetError(new StreamWriter(new ErrorStream(Console.OpenStandardError()), utf8) { AutoFlush = true });
 
         (RawOut, RawError) = (Console.Out, Console.Error);
         Console.SetError(new PrintableWriter(RawError));

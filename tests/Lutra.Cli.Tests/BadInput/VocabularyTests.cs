@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Lutra.Cli.Commands.Keys;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
@@ -93,18 +92,6 @@ public sealed class VocabularyTests
     [Fact]
     public async Task Help_for_a_mistyped_command_names_the_nearest() =>
         Assert.Contains("mean lutra status?", (await CommandRun.OfAsync(["help", "stauts"])).Errors, StringComparison.Ordinal);
-
-    [Fact]
-    public async Task A_terminal_shows_values_unchanged_and_aligns_wide_characters()
-    {
-        await using var served = await ServedNode.StartAsync();
-        var value = $"  a    b {new string('c', 100)}";
-        await served.Node.PutAsync("a", value);
-        await served.Node.PutAsync("日本語", "1");
-        var found = await served.Node.RangeAsync(new RangeOperation(KeyRange.All));
-        Assert.Equal(
-            ["key     revision  value", $"a       2         {value}", "日本語  3         1"], KeyListing.TerminalLines(found.KeyValues));
-    }
 
     [Fact]
     public async Task A_key_as_JSON_has_its_lease()

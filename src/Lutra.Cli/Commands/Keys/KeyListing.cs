@@ -2,49 +2,128 @@ using System.Text.Json.Nodes;
 using Lutra.Abstractions;
 using Lutra.Cli.Output;
 using Lutra.Extensions.Hosting.Secrets;
-using Spectre.Console;
 
 namespace Lutra.Cli.Commands.Keys;
 
-/// <summary>Prints the keys of a range, for <c>keys</c> and <c>get --prefix</c>.</summary>
-internal static class KeyListing
+internal enum ListingForm
 {
-    private const int PageSize = 1000;
+    Plain,
+    Json,
 
-    // A longer key shifts only its own row.
-    private const int KeyWidthMax = 60;
+    /// <summary>A table for a terminal.</summary>
+    Columns,
+
+    /// <summary>A table with borders. See <see cref="ResultWriter.IsPipedTable"/>.</summary>
+    Frame,
+}
+
+/// <summary>Prints the keys of a range as they arrive, a block at a time, for <c>keys</c> and <c>get --prefix</c>.</summary>
+internal sealed class KeyListing(ListingForm form, bool withValues, TextWriter output)
+{
+    private const int BlockKeys = 1000;
+    private const int BlockBytes = 256 * 1024;
+
+    // A wider cell shifts only its own row.
+    private const int WidthMax = 60;
 
     private static readonly string[] Columns = ["key", "value", "revision"];
 
+    // The first block decides.
+    private int[] widths = [];
+    private bool hasBegun;
+
     /// <param name="secrets">Null: print secrets as they are stored.</param>
     /// <returns>The number of keys.</returns>
-    public static async Task<int> PrintAsync(
+    public static Task<long> PrintAsync(
         ILutraClient client, RangeOperation range, ReadOptions options, ResultWriter writer, SecretKeyRing? secrets,
         CancellationToken cancellationToken)
     {
-        var found = await new RangePager(client, options) { PageKeysMax = PageSize }
-            .KeysAsync(range, cancellationToken)
-            .Select(each => secrets?.Decrypt(each) ?? each)
-            .ToListAsync(cancellationToken);
-        if (writer.IsJson)
-            ResultWriter.Json(new JsonArray([.. found.Select(each => ResultWriter.Json(each, withValue: !range.KeysOnly))]));
-        else if (range.KeysOnly)
-            found.ForEach(each => Console.Out.WriteLine(ResultWriter.Text(each.Key.Span)));
-        else if (writer is { IsTable: true, IsPipedTable: false })
-            TerminalLines(found).ForEach(Console.Out.WriteLine);
-        else
-            writer.Rows(Columns, found.Select(RowOf));
-        return found.Count;
+        var form = writer switch
+        {
+            { IsJson: true } => ListingForm.Json,
+            { IsPipedTable: true } => ListingForm.Frame,
+            { IsTable: true } => ListingForm.Columns,
+            _ => ListingForm.Plain,
+        };
+        var keys = new RangePager(client, options).KeysAsync(range, cancellationToken).Select(each => secrets?.Decrypt(each) ?? each);
+        return new KeyListing(form, !range.KeysOnly, Console.Out).PrintAsync(keys);
     }
 
-    /// <summary>The values come last and are left to the terminal to wrap, so that they appear as they are stored.</summary>
-    public static List<string> TerminalLines(IEnumerable<KeyValue> found)
+    /// <returns>The number of keys.</returns>
+    public async Task<long> PrintAsync(IAsyncEnumerable<KeyValue> keys)
     {
-        List<string[]> rows = [Columns, .. found.Select(RowOf)];
-        int[] widths = [Math.Min(KeyWidthMax, rows.Max(row => row[0].GetCellWidth())), rows.Max(row => row[2].Length)];
-        return rows.ConvertAll(row => CompactTable.Padded([row[0], row[2]], widths) + row[1]);
+        var (block, blockBytes, count) = (new List<KeyValue>(), 0, 0L);
+        await foreach (var found in keys)
+        {
+            if (block.Count == BlockKeys || blockBytes >= BlockBytes)
+            {
+                Print(block, isLast: false);
+                block.Clear();
+                blockBytes = 0;
+            }
+
+            block.Add(found);
+            blockBytes += found.Key.Length + found.Value.Length;
+            count++;
+        }
+
+        Print(block, isLast: true);
+        return count;
     }
 
     private static string[] RowOf(KeyValue found) =>
         [ResultWriter.Text(found.Key.Span), ResultWriter.Text(found.Value.Span), found.ModRevision.ToString()];
+
+    private void Print(List<KeyValue> block, bool isLast)
+    {
+        if (form == ListingForm.Json)
+            PrintJson(block, isLast);
+        else if (!withValues)
+            PrintLines(block.ConvertAll(each => ResultWriter.Text(each.Key.Span)));
+        else if (form == ListingForm.Plain)
+            PrintLines(block.ConvertAll(each => string.Join('\t', RowOf(each))));
+        else
+            PrintTable(block.ConvertAll(RowOf), isLast);
+        hasBegun = true;
+    }
+
+    // All blocks form one array, which stays open if the listing fails.
+    private void PrintJson(List<KeyValue> block, bool isLast)
+    {
+        var array = ResultWriter.TextOf(new JsonArray([.. block.Select(each => ResultWriter.Json(each, withValues))]));
+        var elements = array.AsSpan(1);
+        output.Write(string.Concat(hasBegun ? "," : "[", isLast ? elements : elements[..^1].TrimEnd(), isLast ? output.NewLine : ""));
+    }
+
+    private void PrintTable(List<string[]> rows, bool isLast)
+    {
+        if (!hasBegun)
+        {
+            rows.Insert(0, Columns);
+            widths = [.. Columns.Select((_, column) => Math.Min(WidthMax, rows.Max(row => CompactTable.WidthOf(row[column]))))];
+        }
+
+        if (form == ListingForm.Columns)
+        {
+            // The values come last and are left to the terminal to wrap, so that they appear as they are stored.
+            PrintLines(rows.ConvertAll(row => CompactTable.Padded([row[0], row[2]], [widths[0], widths[2]]) + row[1]));
+            return;
+        }
+
+        var lines = rows.ConvertAll(row => $"│ {string.Join(" │ ", row.Zip(widths, CompactTable.Pad))} │");
+        if (!hasBegun)
+            lines = [Border('╭', '┬', '╮'), lines[0], Border('├', '┼', '┤'), .. lines.Skip(1)];
+        if (isLast)
+            lines.Add(Border('╰', '┴', '╯'));
+        PrintLines(lines);
+    }
+
+    private string Border(char left, char between, char right) =>
+        left + string.Join(between, widths.Select(width => new string('─', width + 2))) + right;
+
+    private void PrintLines(List<string> lines)
+    {
+        if (lines.Count > 0)
+            output.WriteLine(string.Join(output.NewLine, lines));
+    }
 }

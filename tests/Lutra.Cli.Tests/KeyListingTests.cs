@@ -1,0 +1,102 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using Lutra.Abstractions.Values;
+using Lutra.Cli.Commands.Keys;
+using Lutra.Cli.Tests.BadInput;
+
+namespace Lutra.Cli.Tests;
+
+public sealed class KeyListingTests
+{
+    [Theory]
+    [InlineData("Plain", 5000, 1)]
+    [InlineData("Frame", 5000, 1)]
+    [InlineData("Json", 5000, 1)]
+    [InlineData("Json", 50, 100_000)]
+    public async Task A_listing_prints_keys_before_it_has_read_the_later_ones(string format, int count, int valueBytes)
+    {
+        using var output = new StringWriter();
+        var (unprinted, unprintedMax, printedLength) = (0, 0, 0);
+        var keys = Keys(count, valueBytes).Select(each =>
+        {
+            unprinted = output.GetStringBuilder().Length > printedLength ? 1 : unprinted + 1;
+            (unprintedMax, printedLength) = (Math.Max(unprintedMax, unprinted), output.GetStringBuilder().Length);
+            return each;
+        });
+        var listing = new KeyListing(Enum.Parse<ListingForm>(format), withValues: true, output);
+        Assert.Equal(count, await listing.PrintAsync(keys));
+        Assert.InRange(unprintedMax, 1, count / 4);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1000)]
+    [InlineData(2001)]
+    public async Task All_blocks_form_one_array_of_JSON(int count)
+    {
+        using var output = new StringWriter();
+        await new KeyListing(ListingForm.Json, withValues: true, output).PrintAsync(Keys(count, 1));
+        var names = JsonNode.Parse(output.ToString())!.AsArray().Select(each => (string?)each!["key"]);
+        Assert.Equal(Enumerable.Range(0, count).Select(number => $"k{number}"), names);
+    }
+
+    [Fact]
+    public async Task A_table_in_a_pipe_has_one_frame()
+    {
+        using var output = new StringWriter { NewLine = "\n" };
+        await new KeyListing(ListingForm.Frame, withValues: true, output).PrintAsync(Keys(1001, 1));
+        var lines = output.ToString().TrimEnd().Split('\n');
+        Assert.Equal(
+            ["╭──────┬───────┬──────────╮", "│ key  │ value │ revision │", "├──────┼───────┼──────────┤", "│ k0   │ v     │ 2        │"],
+            lines[..4]);
+        Assert.Equal(["│ k1000 │ v     │ 2        │", "╰──────┴───────┴──────────╯"], lines[1003..]);
+    }
+
+    [Fact]
+    public async Task A_terminal_shows_values_unchanged_and_aligns_wide_characters()
+    {
+        using var output = new StringWriter { NewLine = "\n" };
+        var value = $"  a    b {new string('c', 100)}";
+        KeyValue[] keys = [KeyOf("a", value), KeyOf("日本語", "1")];
+        await new KeyListing(ListingForm.Columns, withValues: true, output).PrintAsync(keys.ToAsyncEnumerable());
+        Assert.Equal($"key     revision  value\na       2         {value}\n日本語  2         1\n", output.ToString());
+    }
+
+    [Fact]
+    public void Printable_text_is_copied_once()
+    {
+        var value = Encoding.UTF8.GetBytes(string.Concat(Enumerable.Repeat("otter é ", 10_000)));
+        Assert.InRange(Allocations.Of(() => PrintableText.Of(value)), 0, 2 * value.Length);
+        Assert.Equal("é\\x1b\\xff a\\xc2\\x85\\x0dz\r\n", PrintableText.Of([.. "é\e"u8, 0xff, .. " a\u0085\rz\r\n"u8], keepsLines: true));
+    }
+
+    [Theory]
+    [InlineData("keys")]
+    [InlineData("search k")]
+    public async Task Small_keys_take_few_requests(string command)
+    {
+        await using var served = await ServedNode.StartAsync();
+        foreach (var some in Enumerable.Range(0, 5000).Chunk(100))
+            await served.Node.Transaction().Then([.. some.Select(number => Do.Put($"k{number}", "v"))]).RunAsync();
+        var run = await CommandRun.OfAsync([.. command.Split(' '), "-s", served.Address, "--timeout", "60s"]);
+        Assert.Equal(5000, run.Output.Count('\n'));
+        Assert.InRange(await served.CountCallsAsync("Range"), 1, 4);
+    }
+
+    [Fact]
+    public async Task A_lock_reads_the_other_keys_below_its_name_once()
+    {
+        await using var served = await ServedNode.StartAsync();
+        await using var holder = await served.Node.Locks.AcquireAsync("job", new HoldOptions { TimeToLive = TimeSpan.FromHours(1) });
+        foreach (var some in Enumerable.Range(0, 1000).Chunk(100))
+            await served.Node.Transaction().Then([.. some.Select(number => Do.Put($"job/k{number}", "v"))]).RunAsync();
+        Assert.Equal(0, (await CommandRun.OfAsync(["lock", "job", "--show", "-s", served.Address, "--timeout", "60s"])).Exit);
+        Assert.InRange(await served.CountCallsAsync("Range"), 1, 6);
+    }
+
+    private static IAsyncEnumerable<KeyValue> Keys(int count, int valueBytes) =>
+        AsyncEnumerable.Range(0, count).Select(number => KeyOf($"k{number}", new string('v', valueBytes)));
+
+    private static KeyValue KeyOf(string key, string value) =>
+        new(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value), new Revision(2), new Revision(2), 1);
+}
