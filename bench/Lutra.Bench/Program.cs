@@ -6,6 +6,7 @@ using Lutra.Bench.Load;
 using Lutra.Bench.Neighbours;
 using Lutra.Bench.Peers;
 using Lutra.Bench.Slow;
+using Lutra.Bench.Width;
 
 // Each benchmark measures Lutra beside a peer or a stated limit in the same run, and prints the ratio. See bench/README.md.
 return args switch
@@ -18,6 +19,7 @@ return args switch
     ["watchers", var lutra, .. var rest] => await WatchersLoad.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["leases", var lutra, .. var rest] => await LeasesLoad.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["growth", var lutra, .. var rest] => await GrowthBench.RunAsync(lutra, LoadOptions.Parse(rest)),
+    ["width", var lutra, .. var rest] => await WidthBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["users", var lutra, .. var rest] => await UsersBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["access-log", var lutra, .. var rest] => await AccessLogBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["compare", var lutra, .. var rest] => await CompareBench.RunAsync(lutra, rest),
@@ -42,7 +44,7 @@ return args switch
 static int Usage()
 {
     Console.Error.WriteLine("bench/run compare | kubernetes etcd | kubernetes lutra | recovery | scale | backup | noisy-neighbours | "
-        + "peers | growth | aged | cold | access-log | slow | "
+        + "peers | growth | width | aged | cold | access-log | slow | "
         + "follow lag | follow cost | follow large | follow back | commit | caches | rest | lock | idle | watchers | leases | users");
     return 2;
 }

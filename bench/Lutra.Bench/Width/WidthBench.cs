@@ -1,0 +1,164 @@
+using System.Globalization;
+using System.Text.Json;
+using Lutra.Bench.Compare;
+using Lutra.Bench.Load;
+using Lutra.Client;
+
+namespace Lutra.Bench.Width;
+
+/// <summary>Compares what the commands and the library's features cost with what they cost for a tenth of the input.</summary>
+internal sealed class WidthBench(string lutra, RealCluster cluster, int keys)
+{
+    private const int Callers = 64;
+    private const int SettingsMax = 4000;
+    private const int RangesOfRole = 1000;
+    private const int SlowBytesPerSecond = 2_000_000;
+    private const string Password = "secret";
+
+    private readonly LutraClient client = cluster.Client;
+    private readonly OrderedDictionary<string, Cost> costs = [];
+
+    public static async Task<int> RunAsync(string lutra, LoadOptions options)
+    {
+        var keys = options.Number("keys", 40_000);
+        options.RefuseUnknown();
+        var (few, many) = (await MeasureAsync(lutra, keys / 10), await MeasureAsync(lutra, keys));
+        Console.WriteLine($"| {keys / 10} / {keys} keys | client's CPU ms | node's CPU ms | ratio of both | command's MiB | node's MiB |");
+        Console.WriteLine("| --- | --- | --- | --- | --- | --- |");
+        foreach (var (row, large) in many)
+        {
+            var small = few[row];
+            var ratio = (large.ClientMillis + large.NodeMillis) / (small.ClientMillis + small.NodeMillis);
+            var memory = large.CommandMib > 0 ? $"{small.CommandMib} / {large.CommandMib}" : "";
+            Console.WriteLine($"| {row} | {small.ClientMillis:F0} / {large.ClientMillis:F0} "
+                + $"| {small.NodeMillis:F0} / {large.NodeMillis:F0} | {ratio:F1} | {memory} | {small.NodeMib} / {large.NodeMib} |");
+        }
+
+        return 0;
+    }
+
+    private static async Task<OrderedDictionary<string, Cost>> MeasureAsync(string lutra, int keys)
+    {
+        using var directory = new DataDirectory();
+        await using var cluster = await Stores.Lutra(lutra, directory.Path, nodes: 1, "--bcrypt-cost=4").StartedAsync();
+        var bench = new WidthBench(lutra, cluster, keys);
+        await bench.MeasureListingsAsync();
+        await bench.MeasureLargeValuesAsync();
+        await bench.MeasureReviewsAsync();
+        await bench.MeasureUpdatesAsync();
+        await bench.MeasureUsersAsync();
+        return bench.costs;
+    }
+
+    private static Task ManyAsync(int count, Func<int, ValueTask> each) =>
+        Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = Callers }, (number, _) => each(number));
+
+    private static string JsonOf(int fields, string value) =>
+        JsonSerializer.Serialize(Enumerable.Range(0, fields).ToDictionary(field => $"Field{field}", field => $"{value} of field {field}"));
+
+    private async Task MeasureListingsAsync()
+    {
+        var document = JsonOf(fields: 60, "a value");
+        await ManyAsync(keys, async number => await client.PutAsync($"json/{number}", document));
+        await CommandAsync("export of JSON values", "export --prefix json/ export.jsonl");
+        string[] commands =
+            ["keys json/", "get --prefix json/", "get --prefix json/ -o json", "get --prefix json/ -o table", "search x", "diff --from 1"];
+        foreach (var command in commands)
+            await CommandAsync(command, command);
+        foreach (var command in (string[])["get --prefix json/", "search value", "diff --from 1"])
+            await CommandAsync($"{command}, on a terminal", command, isOnTerminal: true);
+        await CallsAsync("ListAsync", async () => await client.ListAsync("json/").CountAsync());
+        await CallsAsync("ViewAsync", async () => await (await client.ViewAsync("json/")).DisposeAsync());
+        await client.DeletePrefixAsync("json/");
+        await CommandAsync("import, with its check and review", "import export.jsonl");
+    }
+
+    private async Task MeasureLargeValuesAsync()
+    {
+        await ManyAsync(keys, async number => await client.PutAsync($"mixed/a{number}", "small"));
+        await ManyAsync(keys / 200, async number => await client.PutAsync($"mixed/b{number}", new string('v', 1 << 20)));
+        await CommandAsync("export of values of 1 MiB after small ones", "export --prefix mixed/");
+        await ManyAsync(keys / 80, async number => await client.PutAsync($"slow/{number}", new string('v', 24_000)));
+        await using var link = new SlowLink(cluster.Url(0), SlowBytesPerSecond);
+        await CommandAsync("export of values of 24 KB at 16 Mbit/s", $"export --prefix slow/ --endpoints {link.Address}");
+    }
+
+    private async Task MeasureReviewsAsync()
+    {
+        var settings = Math.Clamp(keys / 10, 1, SettingsMax);
+        await CallsAsync("ApplySettingsAsync", async () => await client.ApplySettingsAsync("shop/", JsonOf(settings, "the old value")));
+        await File.WriteAllTextAsync(Path.Combine(cluster.Folder, "shop.json"), JsonOf(settings, "the new value"));
+        await CommandAsync("apply, with its review, on a terminal", "apply shop.json --prefix shop/ --yes", isOnTerminal: true);
+        await CommandAsync("cp, with its review", "cp shop/ copy/ --yes");
+    }
+
+    private async Task MeasureUpdatesAsync()
+    {
+        await CallsAsync("IncrementAsync of one counter", () => ManyAsync(keys, async _ => await client.IncrementAsync("counter")));
+        await CallsAsync(
+            "IncrementAsync of a rate limit",
+            () => ManyAsync(keys / 10, async _ => await client.IncrementAsync("calls", TimeSpan.FromHours(1))));
+        await CallsAsync("UpdateJsonAsync that keeps unknown members", () => ManyAsync(keys / 10, async number =>
+        {
+            await client.PutAsync($"stock/{number}", """{"Count":1,"Place":"top shelf"}""");
+            await client.UpdateJsonAsync<Stock>($"stock/{number}", stock => new Stock(stock!.Count + 1));
+        }));
+    }
+
+    private async Task MeasureUsersAsync()
+    {
+        var users = keys / 20;
+        await ChangeAsync(new AddUser("root", Password), new GrantRole("root", "root"), new AddRole("wide"));
+        await ManyAsync(RangesOfRole, number => ChangeAsync(
+            new GrantPermission("wide", new Permission(PermissionKind.ReadWrite, Do.GetPrefix($"team{number}/").Range))));
+        await ManyAsync(users, number => ChangeAsync(new AddUser($"user{number}", Password), new GrantRole($"user{number}", "wide")));
+        await ChangeAsync(new EnableAuth());
+        await CallsAsync($"a put by each user of a role with {RangesOfRole} ranges", () => ManyAsync(users, async number =>
+        {
+            await using var user = new LutraClient(client.Options with { Credentials = new($"user{number}", Password) });
+            await user.PutAsync("team1/key", "value");
+        }));
+        await File.WriteAllLinesAsync(Path.Combine(cluster.Folder, "lines"), Enumerable.Repeat("lutra get team1/key", keys / 100));
+        await CommandAsync("shell, piped commands of a user", $"shell --user root:{Password} <lines");
+    }
+
+    private async ValueTask ChangeAsync(params AuthChange[] changes)
+    {
+        foreach (var change in changes)
+            await client.Users.ChangeAsync(change);
+    }
+
+    /// <param name="words">For a shell in the cluster's folder.</param>
+    private Task CommandAsync(string row, string words, bool isOnTerminal = false) => RowAsync(row, async () =>
+    {
+        var program = string.Join(' ', LutraProcess.CommandOf(Path.GetFullPath(lutra)).Select(word => $"'{word}'"));
+        var timed = $"LUTRA_ENDPOINTS={cluster.Endpoints} /usr/bin/time -o usage -f '%U %S %M' {program} {words}";
+        var run = isOnTerminal ? "script -qec \"$1\" /dev/null" : "sh -c \"$1\"";
+        var script = $"cd \"$0\" && {run} </dev/null >/dev/null 2>errors || {{ cat errors; exit 1; }}; cat usage";
+        var usage = await Programs.RunAsync("sh", "-c", script, cluster.Folder, timed);
+        var numbers = Array.ConvertAll(usage.Split(' '), number => double.Parse(number, CultureInfo.InvariantCulture));
+        return ((numbers[0] + numbers[1]) * 1000, (long)numbers[2] >> 10);
+    });
+
+    private Task CallsAsync(string row, Func<Task> calls) => RowAsync(row, async () =>
+    {
+        var before = Environment.CpuUsage.TotalTime;
+        await calls();
+        return ((Environment.CpuUsage.TotalTime - before).TotalMilliseconds, 0);
+    });
+
+    private async Task RowAsync(string row, Func<Task<(double ClientMillis, long CommandMib)>> work)
+    {
+        Console.Error.WriteLine($"{keys} keys: {row}");
+
+        // Resets the peak of the node's memory.
+        await File.WriteAllTextAsync($"/proc/{cluster.Process(0).Id}/clear_refs", "5");
+        var before = cluster.CpuTime;
+        var (clientMillis, commandMib) = await work();
+        costs[row] = new Cost(clientMillis, (cluster.CpuTime - before).TotalMilliseconds, commandMib, cluster.PeakBytes >> 20);
+    }
+
+    private readonly record struct Cost(double ClientMillis, double NodeMillis, long CommandMib, long NodeMib);
+
+    private sealed record Stock(int Count);
+}
