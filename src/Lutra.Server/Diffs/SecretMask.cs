@@ -96,8 +96,13 @@ internal static partial class SecretMask
     }
 
     /// <summary>The first characters of what <see cref="Hide"/> returns, at a cost that does not depend on the rest.</summary>
-    public static string HideStart(string key, string value, int length) =>
-        Hide(key, value[..Math.Min(value.Length, length + LookaheadMax)])[..Math.Min(value.Length, length)];
+    public static string HideStart(string key, string value, int length)
+    {
+        var start = value[..Math.Min(value.Length, length)];
+        return Name().IsMatch(key) || StartOfContent().IsMatch(start)
+            ? Hide(key, value[..Math.Min(value.Length, length + LookaheadMax)])[..start.Length]
+            : start;
+    }
 
     /// <summary>Whether a text has the name of a secret anywhere, or something that has the form of one.</summary>
     public static bool IsMentionedIn(string text) => Name().IsMatch(text) || Content().IsMatch(text);
@@ -147,6 +152,12 @@ internal static partial class SecretMask
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.Multiline | RegexOptions.IgnorePatternWhitespace
         | RegexOptions.ExplicitCapture)]
     private static partial Regex Content();
+
+    /// <summary>Each form of <see cref="Content"/> begins with one of these, also in a text that ends within its secret.</summary>
+    [GeneratedRegex(
+        $@"{NamePattern}|://|-----BEGIN|^[ \t]*[a-z0-9+/]+\r?$",
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
+    private static partial Regex StartOfContent();
 
     [GeneratedRegex(@"\A(true|false)\z", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex Switch();

@@ -18,7 +18,7 @@ public sealed class SecretMaskTests
         {
             var value = $"{MaskExamples.ValueOf(marked)}\n{new string('.', 300)}";
             var whole = SecretMask.Hide(key, value);
-            for (var length = 0; length < 60; length += 4)
+            for (var length = 0; length < 100; length++)
                 Assert.Equal(whole[..length], SecretMask.HideStart(key, value, length));
         }
     }
