@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Lutra.Abstractions.Values;
 using Lutra.Cli.Commands.Keys;
+using Lutra.Cli.Output;
 using Lutra.Cli.Tests.BadInput;
 
 namespace Lutra.Cli.Tests;
@@ -38,6 +39,23 @@ public sealed class KeyListingTests
         await new KeyListing(ListingForm.Json, withValues: true, output).PrintAsync(Keys(count, 1));
         var names = JsonNode.Parse(output.ToString())!.AsArray().Select(each => (string?)each!["key"]);
         Assert.Equal(Enumerable.Range(0, count).Select(number => $"k{number}"), names);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_listed_key_has_the_JSON_of_a_single_one(bool withValues)
+    {
+        using var output = new StringWriter();
+        KeyValue[] keys =
+        [
+            KeyOf("é\"", string.Concat(Enumerable.Repeat("日本語\n", 1000))) with { Lease = 7, CreateRevision = new Revision(1) },
+            KeyOf("empty", ""),
+            KeyOf("", "") with { Key = new byte[] { 0xff }, Value = new byte[] { 0xfe } },
+        ];
+        await new KeyListing(ListingForm.Json, withValues, output).PrintAsync(keys.ToAsyncEnumerable());
+        var expected = new JsonArray([.. keys.Select(each => ResultWriter.Json(each, withValues))]);
+        Assert.Equal(expected.ToJsonString(), JsonNode.Parse(output.ToString())!.ToJsonString());
     }
 
     [Fact]

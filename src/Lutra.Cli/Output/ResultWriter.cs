@@ -30,9 +30,11 @@ internal sealed class ResultWriter(OutputFormat asked)
     /// <summary>The columns available to a line of output.</summary>
     public int Width => !IsTable ? int.MaxValue : Console.IsOutputRedirected || Console.WindowWidth <= 0 ? 80 : Math.Max(Console.WindowWidth, 40);
 
-    public static void Json(JsonNode node) => Console.Out.WriteLine(TextOf(node));
+    /// <summary>For writing what <see cref="Json(JsonNode)"/> would.</summary>
+    public static JsonWriterOptions JsonOptions =>
+        Console.IsOutputRedirected ? default : new() { Indented = true, Encoder = Indented.Encoder };
 
-    public static string TextOf(JsonNode node) => node.ToJsonString(Console.IsOutputRedirected ? null : Indented);
+    public static void Json(JsonNode node) => Console.Out.WriteLine(node.ToJsonString(Console.IsOutputRedirected ? null : Indented));
 
     /// <summary>A terminal gets the value as text. A pipe gets its bytes, with a line end only if a format was chosen.</summary>
     public void WriteValue(ReadOnlySpan<byte> value)

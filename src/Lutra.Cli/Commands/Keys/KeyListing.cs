@@ -1,7 +1,10 @@
-using System.Text.Json.Nodes;
+using System.Buffers;
+using System.Text;
+using System.Text.Json;
 using Lutra.Abstractions;
 using Lutra.Cli.Output;
 using Lutra.Extensions.Hosting.Secrets;
+using Lutra.Protocol.Json;
 
 namespace Lutra.Cli.Commands.Keys;
 
@@ -27,6 +30,8 @@ internal sealed class KeyListing(ListingForm form, bool withValues, TextWriter o
     private const int WidthMax = 60;
 
     private static readonly string[] Columns = ["key", "value", "revision"];
+
+    private readonly ArrayBufferWriter<byte> jsonBuffer = new();
 
     // The first block decides.
     private int[] widths = [];
@@ -90,9 +95,32 @@ internal sealed class KeyListing(ListingForm form, bool withValues, TextWriter o
     // All blocks form one array, which stays open if the listing fails.
     private void PrintJson(List<KeyValue> block, bool isLast)
     {
-        var array = ResultWriter.TextOf(new JsonArray([.. block.Select(each => ResultWriter.Json(each, withValues))]));
-        var elements = array.AsSpan(1);
-        output.Write(string.Concat(hasBegun ? "," : "[", isLast ? elements : elements[..^1].TrimEnd(), isLast ? output.NewLine : ""));
+        jsonBuffer.ResetWrittenCount();
+        using (var json = new Utf8JsonWriter(jsonBuffer, ResultWriter.JsonOptions))
+        {
+            json.WriteStartArray();
+            block.ForEach(each => Write(json, each));
+        }
+
+        output.Write(hasBegun ? ',' : '[');
+        output.Write(Encoding.UTF8.GetString(jsonBuffer.WrittenSpan[1..]));
+        if (isLast)
+            output.WriteLine(ResultWriter.JsonOptions.Indented && block.Count > 0 ? $"{output.NewLine}]" : "]");
+    }
+
+    // The same as ResultWriter.Json, whose nodes need buffers of many times the size of a value.
+    private void Write(Utf8JsonWriter json, KeyValue found)
+    {
+        json.WriteStartObject();
+        BytesJson.Write(json, JsonEncodedText.Encode("key"), JsonEncodedText.Encode("key_base64"), found.Key.Span);
+        if (withValues)
+            BytesJson.Write(json, JsonEncodedText.Encode("value"), JsonEncodedText.Encode("value_base64"), found.Value.Span);
+        json.WriteNumber("revision", found.ModRevision.Value);
+        json.WriteNumber("create_revision", found.CreateRevision.Value);
+        json.WriteNumber("version", found.Version);
+        if (found.Lease != 0)
+            json.WriteNumber("lease", found.Lease);
+        json.WriteEndObject();
     }
 
     private void PrintTable(List<string[]> rows, bool isLast)
