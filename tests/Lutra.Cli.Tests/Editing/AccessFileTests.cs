@@ -165,13 +165,19 @@ public sealed class AccessFileTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Removing_a_trust_domain_warns_that_its_certificates_log_in_by_name()
+    public async Task A_trust_domain_loses_its_bindings_but_not_its_issuer()
     {
         Assert.DoesNotContain("Warning", await ApplyAsync(0, Everything), StringComparison.Ordinal);
-        var renamed = await ApplyAsync(0, "issuers: [{name: other, url: 'spiffe://example.org'}]", "--prune");
-        Assert.DoesNotContain("Warning", renamed, StringComparison.Ordinal);
-        var removed = await ApplyAsync(0, "users: [{name: root, roles: [root]}]", "--prune", "--dry-run");
-        Assert.Contains("Warning: Without an issuer, certificates of spiffe://example.org log in", removed, StringComparison.Ordinal);
+        var moved = await ApplyAsync(2, "issuers: [{name: mesh, url: 'spiffe://example.com'}]");
+        Assert.Contains("Give the new url another name", moved, StringComparison.Ordinal);
+
+        var removed = await ApplyAsync(0, "users: [{name: root, roles: [root]}]", "--prune");
+        Assert.Contains("Warning: The issuer mesh is never deleted", removed, StringComparison.Ordinal);
+        Assert.DoesNotContain("only with --prune", removed, StringComparison.Ordinal);
+        Assert.Empty(Assert.Single(node.Node.Auth.Issuers.Values).Bindings);
+
+        await ApplyAsync(0, "issuers: [{name: other, url: 'spiffe://example.org'}]", "--prune");
+        Assert.Equal(["other"], node.Node.Auth.Issuers.Keys);
     }
 
     [Fact]

@@ -2,7 +2,6 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Lutra.Client;
-using Lutra.Node.Api;
 using Lutra.Node.Api.Reports;
 using Lutra.Node.Model.Options;
 using Lutra.Server.Calls.Auth;
@@ -80,22 +79,37 @@ public sealed class OpenConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task A_SPIFFE_certificate_without_an_issuer_does_not_log_in_by_its_common_name()
+    public async Task A_SPIFFE_certificate_logs_in_by_its_common_name_only_if_its_trust_domain_never_had_an_issuer()
     {
         await using var node = await LutraNode.StartInMemoryAsync();
         foreach (var change in (AuthChange[])[new AddUser("root", "secret"), new GrantRole("root", "root"), new EnableAuth()])
             await node.Users.ChangeAsync(change);
+        await using var server = await LutraServer.StartAsync(node, new LutraServerOptions { Address = "127.0.0.1:0" });
+        using var http = new HttpClient { DefaultRequestHeaders = { { "Authorization", "Basic cm9vdDpzZWNyZXQ=" } } };
         using var authenticator = new Authenticator(new() { CertificatesNameUsers = true });
+        await PutAsync();
 
-        Assert.Equal("root", (await LogInAsync(null)).Caller.Name);
-        var refused = await Assert.ThrowsAsync<LutraException>(() => LogInAsync("spiffe://example.org/web"));
-        Assert.Equal(LutraError.LoginFailed, refused.Error);
+        await ApplyAsync("""{"issuers": [{"name": "mesh", "url": "spiffe://example.org"}]}""");
+        await ApplyAsync("""{"users": [{"name": "root", "roles": ["root"]}]}""");
+        Assert.Equal(LutraError.Denied, (await Assert.ThrowsAsync<LutraException>(PutAsync)).Error);
 
-        async Task<CallerNode> LogInAsync(string? id)
+        async Task ApplyAsync(string file)
         {
-            var certificate = new CallerCertificate(PeerProof.Anybody) { ClientFault = null, User = "root", SpiffeId = id };
+            using var body = new StringContent(file, null, "application/json");
+            (await http.PutAsync(new Uri($"http://{server.Address}/auth/accounts?prune=true"), body)).EnsureSuccessStatusCode().Dispose();
+        }
+
+        async Task PutAsync()
+        {
+            var certificate = new CallerCertificate(PeerProof.Anybody)
+            {
+                ClientFault = null,
+                User = "root",
+                SpiffeId = "spiffe://example.org/web",
+            };
             var credentials = RequestCredentials.OfHeader(default, certificate);
-            return await authenticator.AuthenticateAsync(node, null!, credentials, showsData: true, CancellationToken.None);
+            var caller = await authenticator.AuthenticateAsync(node, null!, credentials, showsData: true, CancellationToken.None);
+            await caller.PutAsync("a", "1");
         }
     }
 

@@ -5,7 +5,6 @@ using Lutra.Node.Api;
 using Lutra.Node.Api.Audit;
 using Lutra.Node.Api.Host;
 using Lutra.Node.Model;
-using Lutra.Node.Model.Options;
 using Lutra.Server.Auth;
 using Lutra.Server.Calls.Auth.Workloads;
 using Lutra.Server.Transport.Tls;
@@ -93,15 +92,7 @@ internal sealed class Authenticator : IDisposable
         if (credentials.Certificate?.SpiffeId is { } id && FromSpiffeId(node.Auth, id) is { } identity)
             return new(node.CreateCaller(identity, null, new(CredentialKind.Spiffe)));
         if (options.CertificatesNameUsers && credentials.Certificate?.User is { Length: > 0 } named)
-        {
-            // The common name must not take the place of an issuer that was deleted. etcd has no issuers, and knows only that name.
-            return credentials.Certificate.SpiffeId is { } orphan && (node.Options.Mode != NodeMode.Etcd || !node.Auth.Issuers.IsEmpty)
-                ? throw new LutraException(
-                    LutraError.LoginFailed,
-                    $"No issuer has the trust domain {SpiffeId.TrustDomainOf(orphan)}. Add one, or use a certificate without a SPIFFE ID.")
-                : new(node.CreateCaller(Now(), Now, new(CredentialKind.Certificate)));
-        }
-
+            return new(node.CreateCaller(Now(), Now, new(CredentialKind.Certificate)));
         return new(node.As(Caller.Nobody));
 
         Caller Now() => node.Host.Users.CallerOf(named, node.Auth);

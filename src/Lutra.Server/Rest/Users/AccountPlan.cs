@@ -33,6 +33,7 @@ internal sealed class AccountPlan(AuthState state, AccountsBody file, bool prune
             };
         }
 
+        KeepTrustDomains(issuers);
         var command = new ReplaceAccountsCommand(
             state.Revision, Differences(state.Users, users, AuthRecords.Write), Differences(state.Roles, roles, AuthRecords.Write),
             Differences(state.Issuers, issuers, IssuerRecord.Write))
@@ -41,6 +42,20 @@ internal sealed class AccountPlan(AuthState state, AccountsBody file, bool prune
         };
         Refusal.ThrowIf(AuthRules.Check(command));
         return command;
+    }
+
+    /// <summary>
+    /// A trust domain loses its bindings, but never its issuer. The nodes' CA still verifies its certificates, which without an issuer
+    /// would log in by their common names, even as root.
+    /// </summary>
+    private void KeepTrustDomains(Dictionary<string, Issuer> issuers)
+    {
+        foreach (var old in state.Issuers.Values.Where(issuer => issuer.Settings.IsSpiffe))
+        {
+            var url = old.Settings.Url;
+            if (issuers.Values.All(issuer => issuer.Settings.Url != url) && !issuers.TryAdd(old.Name, old with { Bindings = [] }))
+                throw Invalid($"Issuer {old.Name} keeps the certificates of {url} from logging in by name. Give the new url another name.");
+        }
     }
 
     private Dictionary<string, T> Merge<TEntry, T>(

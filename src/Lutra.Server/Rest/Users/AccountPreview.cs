@@ -19,24 +19,22 @@ internal static class AccountPreview
                 .Select(name => new AccountChange(name, old.GetValueOrDefault(name), next.GetValueOrDefault(name)))
                 .Where(change => change.Before != change.After),
         ];
+        var unlisted = next.Keys.Except([.. listed, $"user {AuthState.Root}", $"role {AuthState.Root}"]).ToArray();
+        var trustDomains = after.Issuers.Values.Where(issuer => issuer.Settings.IsSpiffe).Select(issuer => $"issuer {issuer.Name}");
+        string[] warnings =
+        [
+            .. unlisted.Intersect(trustDomains)
+                .Select(name => $"The {name} is never deleted, because its certificates would then log in by their common names."),
+        ];
         return new AppliedAccounts(
             before.Revision, Applied: false, listed.Except(changes.Select(change => change.Name)).Count(), changes,
-            [.. next.Keys.Except([.. listed, $"user {AuthState.Root}", $"role {AuthState.Root}"])])
+            [.. unlisted.Except(trustDomains)])
         {
-            Warnings = WarnOfTrustDomains(before, after) is [_, ..] warnings ? warnings : null,
+            Warnings = warnings is [] ? null : warnings,
         };
     }
 
     public static string NameOf(BindingEntry binding) => Fields(binding, AccountsJson.Lenient.BindingEntry);
-
-    // The nodes' CA still verifies these certificates, and without an issuer they are like any other.
-    private static string[] WarnOfTrustDomains(AuthState before, AuthState after) =>
-    [
-        .. before.Issuers.Values.Where(issuer => issuer.Settings.IsSpiffe).Select(issuer => issuer.Settings.Url)
-            .Except(after.Issuers.Values.Select(issuer => issuer.Settings.Url))
-            .Select(domain => $"Without an issuer, certificates of {domain} log in as the users that their common names give, even root. "
-                + "To lock them out, keep the issuer without bindings, or remove their CA from the nodes first."),
-    ];
 
     private static IEnumerable<(string Name, string Text)> Describe(AccountsBody accounts, AuthState before)
     {
