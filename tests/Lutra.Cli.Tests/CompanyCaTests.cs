@@ -141,6 +141,8 @@ public sealed class CompanyCaTests : IDisposable
         using AsymmetricAlgorithm key = isRsa ? RSA.Create(2048) : ECDsa.Create(ECCurve.NamedCurves.nistP384);
         var request = new CertificateRequest(new X500DistinguishedName("CN=Issuing"), new PublicKey(key), HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
+        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, true));
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, false));
         if (isLimited)
         {
             var permitted = new AsnWriter(AsnEncodingRules.DER);
@@ -152,6 +154,7 @@ public sealed class CompanyCaTests : IDisposable
         }
 
         using var root = X509Certificate2.CreateFromPem(company.CertificatePem, company.KeyPem);
+        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(root, true, false));
         using var rootKey = root.GetECDsaPrivateKey()!;
         using var issued = request.Create(root.SubjectName, X509SignatureGenerator.CreateForECDsa(rootKey), Now, Now.AddDays(800), [1]);
         cluster.Write($"{name}.crt", $"{issued.ExportCertificatePem()}\n{company.CertificatePem}");

@@ -33,6 +33,21 @@ public sealed class OrdinaryClientTests : IDisposable
         await cluster.RefusesAsync("server-ca.crt cannot issue");
     }
 
+    // Python 3.13 and "openssl verify -x509_strict" refuse each of these.
+    [Theory]
+    [InlineData("Root", "keyUsage")]
+    [InlineData("Middle", "keyUsage")]
+    [InlineData("Issuing", "keyUsage")]
+    [InlineData("Root", "basicConstraints")]
+    [InlineData("Issuing", "subjectKeyIdentifier")]
+    [InlineData("Middle", "authorityKeyIdentifier")]
+    public async Task A_CA_that_lacks_an_extension_issues_none(string name, string extension)
+    {
+        await cluster.InitAsync("db1");
+        PlaceChain(Middle(name == "Middle" ? extension : ""), name == "Issuing" ? extension : "", name == "Root" ? extension : "");
+        await cluster.RefusesAsync($"CN={name} must be reissued with the extension {extension}");
+    }
+
     [Fact]
     public async Task Of_an_expired_CA_and_its_renewal_the_renewal_is_sent()
     {
@@ -68,9 +83,15 @@ public sealed class OrdinaryClientTests : IDisposable
     private static string Ca(string name, ECDsa key, string issuer, ECDsa signer, string fault = "")
     {
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, fault == "last", 0, true));
-        request.CertificateExtensions.Add(
-            new X509KeyUsageExtension(fault == "not signing" ? X509KeyUsageFlags.CrlSign : X509KeyUsageFlags.KeyCertSign, true));
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, fault == "last", 0, fault != "basicConstraints"));
+        var usage = fault == "not signing" ? X509KeyUsageFlags.CrlSign : X509KeyUsageFlags.KeyCertSign;
+        if (fault != "keyUsage")
+            request.CertificateExtensions.Add(new X509KeyUsageExtension(usage, true));
+        if (fault != "subjectKeyIdentifier")
+            request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, false));
+        var signerId = new X509SubjectKeyIdentifierExtension(new PublicKey(signer), false);
+        if (fault != "authorityKeyIdentifier")
+            request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromSubjectKeyIdentifier(signerId));
         if (fault == "for clients")
             request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid("1.3.6.1.5.5.7.3.2")], false));
         using var made = request.Create(
@@ -81,9 +102,10 @@ public sealed class OrdinaryClientTests : IDisposable
 
     private string Middle(string fault) => Ca("Middle", middleKey, "Root", rootKey, fault);
 
-    private void PlaceChain(string middle)
+    private void PlaceChain(string middle, string issuingFault = "", string rootFault = "")
     {
-        cluster.Write("server-ca.crt", Ca("Issuing", issuingKey, "Middle", middleKey) + middle + Ca("Root", rootKey, "Root", rootKey));
+        var root = Ca("Root", rootKey, "Root", rootKey, rootFault);
+        cluster.Write("server-ca.crt", Ca("Issuing", issuingKey, "Middle", middleKey, issuingFault) + middle + root);
         cluster.Write("server-ca.key", issuingKey.ExportPkcs8PrivateKeyPem());
     }
 }

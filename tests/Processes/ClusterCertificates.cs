@@ -14,6 +14,8 @@ internal static class ClusterCertificates
         using var authorityKey = RSA.Create(2048);
         var request = new CertificateRequest("CN=ca", authorityKey, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
+        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, true));
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, false));
         using var authority = request.CreateSelfSigned(from, until);
 
         using var key = RSA.Create(2048);
@@ -22,6 +24,7 @@ internal static class ClusterCertificates
         names.AddDnsName("localhost");
         names.AddIpAddress(IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());
+        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(authority, true, false));
         using var node = request.Create(authority, from, until, [1]);
 
         var files = new TlsFiles($"{folder}/node.crt", $"{folder}/node.key", $"{folder}/ca.crt");
