@@ -40,6 +40,33 @@ public sealed class DiskTests
     }
 
     [Fact]
+    public async Task Overwrites_of_one_key_do_not_stop_a_store_on_a_small_disk()
+    {
+        using var disk = SmallDisk.Mount(megabytes: 200);
+        var port = LoopbackPorts.Next();
+        using var node = LutraProcess.Start("serve", $"--addr=localhost:{port}", $"--dir={disk.Path}");
+        await using var client = new Client.LutraClient(
+            new Client.LutraClientOptions { Endpoints = [new Uri($"http://localhost:{port}")], Timeout = Soon });
+        var put = new PutOperation("status"u8.ToArray(), Incompressible.Bytes(250_000));
+        for (var written = 0; written < 1000; written++)
+            await Poll.UntilAsync(IsAcceptedAsync);
+
+        // Writes are refused for a moment, while the store gives up history.
+        async Task<bool> IsAcceptedAsync()
+        {
+            try
+            {
+                await client.PutAsync(put);
+                return true;
+            }
+            catch (LutraException full) when (full.Error == LutraError.NoSpace)
+            {
+                return false;
+            }
+        }
+    }
+
+    [Fact]
     public async Task D09_a_full_disk_refuses_writes_serves_reads_and_goes_on_when_there_is_room()
     {
         using var disk = SmallDisk.Mount(megabytes: 48);

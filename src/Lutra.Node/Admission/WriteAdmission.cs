@@ -23,7 +23,7 @@ internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOp
     private readonly RequestMetrics measures = loop.Metrics.Writes;
     private readonly int commandBytesMax =
         KeyspaceLimits.CommandBytesMax + Math.Max(0, options.RequestSizeBytesMax - LutraLimits.RequestSizeBytesMax);
-    private readonly int segmentEntryBytesMax = options.Tuning.LogOf(options).EntryBytesMax;
+    private readonly int segmentEntryBytesMax = options.Tuning.LogOf(options, DiskRoom.Unknown).EntryBytesMax;
     private long lastNumber;
 
     public RequestCounts Counts => measures.Read(admission.Requests, admission.Bytes);

@@ -14,7 +14,7 @@ internal sealed record LogOptions(int SegmentSizeBytes = 64 * 1024 * 1024, int S
     /// <summary>The largest payload of any entry.</summary>
     internal const int LargeEntryBytesMax = 16 * 1024 * 1024;
 
-    private const int FirstSegmentBytes = 8 * 1024 * 1024;
+    internal const int FirstSegmentBytes = 8 * 1024 * 1024;
 
     /// <summary>The largest payload that fits every segment. For a larger entry, a segment is extended first.</summary>
     public int EntryBytesMax => Math.Min(SegmentSizeBytes, FirstSegmentBytes) - Format.SegmentHeader.SizeBytes - Format.RecordHeader.OverheadBytesMax;

@@ -3,6 +3,7 @@ using Lutra.Node.Replica.Repair;
 using Lutra.Node.Replica.Replication;
 using Lutra.Node.Tests.Backup;
 using Lutra.Simulation.Cluster;
+using Lutra.Storage.Files;
 using static Lutra.Node.Tests.Cluster.Requests;
 
 namespace Lutra.Node.Tests.Cluster;
@@ -104,7 +105,7 @@ public sealed class SlowDiskTests
 
         slow.Disk.Restore(before);
         var files = slow.Disk.Mount(cluster.Scheduler.StartProcess("repair"));
-        var options = slow.Options.Tuning.LogOf(slow.Options);
+        var options = slow.Options.Tuning.LogOf(slow.Options, DiskRoom.Unknown);
         var needs = FolderNeeds.Of(files, new(replica.Cluster, replica.Raft.Id), options, isRestored: false, isAlone: false);
         Assert.Equal(lost with { Term = term }, needs.Replacing(new(lost.Index, []) { Term = term }).Committed);
     }

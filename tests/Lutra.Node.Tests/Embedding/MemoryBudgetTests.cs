@@ -1,4 +1,5 @@
 using Lutra.Node.Model.Options;
+using Lutra.Storage.Files;
 
 namespace Lutra.Node.Tests.Embedding;
 
@@ -17,6 +18,17 @@ public sealed class MemoryBudgetTests
         var parts = fitted.Tuning.Tables.BlockCacheBytes + (3L * fitted.MemtableBytes) + fitted.RequestBytesMax + fitted.ApplyBacklogBytesMax
             + fitted.Tuning.Raft.UncommittedBytesMax + fitted.Tuning.ResponseBytesMax;
         Assert.InRange(parts, 16 * MiB, budget.LimitBytes - (64 * MiB));
+    }
+
+    [Theory]
+    [InlineData(100, 64, 8)]
+    [InlineData(1000, 64, 16)]
+    [InlineData(2048, 64, 64)]
+    [InlineData(100, 32, 32)]
+    public void Segments_of_the_default_size_shrink_with_the_disk(long diskMiB, int optionMiB, int segmentMiB)
+    {
+        var options = new LutraNodeOptions { SegmentSizeBytes = optionMiB << 20 };
+        Assert.Equal(segmentMiB << 20, options.Tuning.LogOf(options, new DiskRoom(0, diskMiB * MiB)).SegmentSizeBytes);
     }
 
     [Fact]

@@ -12,6 +12,8 @@ namespace Lutra.Node.Model.Options;
 /// </summary>
 internal sealed record NodeTuning
 {
+    private const int SegmentsOfDiskMin = 32;
+
     /// <summary>An append is in flight until it is on the follower's disk, so a slow disk needs many.</summary>
     public RaftOptions Raft { get; init; } = new() { InflightAppendsMax = 16_384 };
 
@@ -82,7 +84,14 @@ internal sealed record NodeTuning
 
     public LeaseTuning Leases { get; init; } = new();
 
-    internal LogOptions LogOf(LutraNodeOptions options) => Log with { SegmentSizeBytes = options.SegmentSizeBytes };
+    /// <summary>The log takes several segments, so those of the default size shrink with a disk of less than 2 GiB.</summary>
+    internal LogOptions LogOf(LutraNodeOptions options, DiskRoom disk)
+    {
+        if (options.SegmentSizeBytes != OptionTable.SegmentSize.Default)
+            return Log with { SegmentSizeBytes = options.SegmentSizeBytes };
+        var shareBytes = Math.Clamp(disk.TotalBytes / SegmentsOfDiskMin, LogOptions.FirstSegmentBytes, options.SegmentSizeBytes);
+        return Log with { SegmentSizeBytes = 1 << (int)long.Log2(shareBytes) };
+    }
 
     internal TableOptions TablesOf(LutraNodeOptions options) =>
         Tables with { MemtableBytes = options.MemtableBytes, TableBytes = Math.Min(Tables.TableBytes, options.MemtableBytes) };

@@ -166,6 +166,7 @@ internal static class OptionTable
             CommandLineMin = 4 << 20,
         },
         Default = 64 << 20,
+        DefaultText = "64MiB; down to 8MiB on a disk of less than 2GiB",
     };
 
     // The APIs, compaction and the log of the process.

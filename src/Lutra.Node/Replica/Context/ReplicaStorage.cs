@@ -36,8 +36,8 @@ internal sealed class ReplicaStorage
         }
 
         Log = ReplicatedLog.Open(
-            context.Files, context.Scheduler, new LogIdentity(identity.Cluster, identity.Node), tuning.LogOf(options), Tables.Durable,
-            logEvents, metrics);
+            context.Files, context.Scheduler, new LogIdentity(identity.Cluster, identity.Node),
+            tuning.LogOf(options, context.Files.Room), Tables.Durable, logEvents, metrics);
         context.Teardown.Add(CloseLog);
         Recovered = LogRecovery.Recover(Log, Keyspace);
         Commits = new CommitFile(context.Files, context.Scheduler, new LogIdentity(identity.Cluster, identity.Node), failure => context.Log(

@@ -112,7 +112,7 @@ internal sealed class ReplicaOpener(
     }
 
     private FolderNeeds NeedsOf(ClusterFound begun) => FolderNeeds.Of(
-        context.Files, LogOf(begun), options.Tuning.LogOf(options), formation.Identity.BaseState != 0, IsAlone(begun));
+        context.Files, LogOf(begun), options.Tuning.LogOf(options, context.Files.Room), formation.Identity.BaseState != 0, IsAlone(begun));
 
     private LogIdentity LogOf(ClusterFound begun) => new(begun.Cluster, formation.Identity.Node);
 

@@ -37,7 +37,8 @@ internal sealed class ReplicaMaintenance : IDisposable
     {
         (context, options, this.storage, this.raft) = (replica.Node, replica.Options, storage, raft);
         var (tuning, tickMillis) = (options.Tuning, options.HeartbeatIntervalMillis);
-        var disk = new DiskSpace(storage.Log, storage.Tables, context.Files, options.SegmentSizeBytes);
+        var segmentBytes = options.Tuning.LogOf(options, context.Files.Room).SegmentSizeBytes;
+        var disk = new DiskSpace(storage.Log, storage.Tables, context.Files, segmentBytes);
         Quotas = new QuotaAccounts(replica, storage.Keyspace, raft);
         quotaMeter = new QuotaMeter(replica, storage.Keyspace, raft, Quotas);
         History = new HistoryAges(replica, storage.Keyspace);
