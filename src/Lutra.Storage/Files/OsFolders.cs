@@ -6,22 +6,6 @@ namespace Lutra.Storage.Files;
 /// </summary>
 internal static class OsFolders
 {
-    public const string GitIgnore = ".gitignore";
-
-    /// <summary>Makes git ignore a folder and all that it contains.</summary>
-    public static void KeepOutOfGit(string folder)
-    {
-        try
-        {
-            if (new FileInfo(Path.Combine(folder, GitIgnore)) is not { Exists: true, Length: > 0 })
-                File.WriteAllText(Path.Combine(folder, GitIgnore), "*\n");
-        }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
-        {
-            // A node must also start on a full disk. Its next start tries again.
-        }
-    }
-
     /// <summary>Creates the folder and its parents unless they exist, and returns once the new names are durable.</summary>
     /// <param name="isPrivate">On Unix, only its owner can read a new folder. New parents get the default permissions.</param>
     public static void Create(string path, bool isPrivate = false)

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Lutra.Cli.Output;
+using Lutra.Storage.Files;
 using Lutra.Tls;
 
 namespace Lutra.Cli.Commands.Certificates;
@@ -69,7 +70,10 @@ internal sealed class Authorities(string folder, DateTimeOffset now)
     {
         if (File.Exists(CertificateOf(name)))
             return Read(name);
-        GitIgnore.AddCredentials(folder);
+
+        // In a directory that has other uses, such as that of a project, only the secrets are ignored.
+        var hasOtherUses = !Directory.EnumerateFileSystemEntries(folder).All(IsCredential);
+        GitIgnore.Add(folder, hasOtherUses ? ["*.key", "*root-password", "lutra.env"] : [GitIgnore.Everything]);
         var made = CertificateAuthority.Create(name == PeerCa ? PeerTitle : ClientTitle, now, CaValidity);
         OutputFile.WriteText(KeyOf(name), made.KeyPem, isSecret: true);
         OutputFile.WriteText(CertificateOf(name), made.CertificatePem, isSecret: false);
@@ -101,6 +105,10 @@ internal sealed class Authorities(string folder, DateTimeOffset now)
                 + fault.Message, fault);
         }
     }
+
+    private static bool IsCredential(string path) => Path.GetExtension(path) is ".crt" or ".key"
+        || Path.GetFileName(path) is "root-password" or "rotation"
+        || Directory.Exists(Path.Combine(path, "credentials"));
 }
 
 /// <summary>The sections of the manual that messages about credentials refer to.</summary>

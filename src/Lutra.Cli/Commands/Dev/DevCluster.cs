@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Lutra.Cli.Commands.Dev.Network;
 using Lutra.Client;
-using Lutra.Cli.Output;
+using Lutra.Storage.Files;
 
 namespace Lutra.Cli.Commands.Dev;
 

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Lutra.Abstractions;
-using Lutra.Cli.Output;
 using Lutra.Storage.Files;
 using Lutra.Tls;
 

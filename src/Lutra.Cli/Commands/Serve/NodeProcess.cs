@@ -7,6 +7,7 @@ using Lutra.Node.Api.Audit;
 using Lutra.Node.Model;
 using Lutra.Node.Model.Options;
 using Lutra.Server.Logging;
+using Lutra.Storage.Files;
 
 namespace Lutra.Cli.Commands.Serve;
 
@@ -19,7 +20,7 @@ internal static class NodeProcess
         {
             return (int)await ServeAsync(options, untilInputEnds, cancellationToken);
         }
-        catch (Storage.Files.DamagedFileException damage)
+        catch (DamagedFileException damage)
         {
             ErrorOutput.Write($"{damage.Message}. If this node has the only copy, 'lutra recover' salvages what is readable.");
             return (int)ExitCode.Error;

@@ -138,7 +138,7 @@ internal sealed class NodeHost
         var files = Options.Tuning.Files
             ?? (Options.InMemory ? new MemoryDirectory() : new OsFiles(Path.Combine(Options.Directory, Label.Parse(Options.Label).Text)));
         if (files is OsFiles)
-            OsFolders.KeepOutOfGit(files.Location);
+            GitIgnore.CreateDataFolder(files.Location, GitIgnore.Everything);
         return new NodeContext(files, network, scheduler, clock, random, Fail, log)
         {
             Repair = repair,

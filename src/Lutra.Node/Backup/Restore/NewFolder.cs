@@ -87,7 +87,7 @@ internal static class NewFolder
     }
 
     private static bool IsBookkeeping(string name) =>
-        name is IdentityFile.LockPath or IdentityFile.UnfinishedRestorePath or OsFolders.GitIgnore;
+        name is IdentityFile.LockPath or IdentityFile.UnfinishedRestorePath or GitIgnore.Name;
 
     /// <summary>The folder is that of a node which has never had a cluster or data, such as one that waited beside its backup.</summary>
     private static bool HasOnlyWaited(IFiles files)
@@ -107,7 +107,7 @@ internal static class NewFolder
     {
         RequireFree(files);
         if (files is OsFiles)
-            OsFolders.KeepOutOfGit(files.Location);
+            GitIgnore.CreateDataFolder(files.Location, GitIgnore.Everything);
         if (!files.Exists(IdentityFile.UnfinishedRestorePath))
             files.Create(IdentityFile.UnfinishedRestorePath).Dispose();
         files.SyncDirectory("");

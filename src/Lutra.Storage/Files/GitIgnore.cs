@@ -1,26 +1,20 @@
-using Lutra.Storage.Files;
-
-namespace Lutra.Cli.Output;
+namespace Lutra.Storage.Files;
 
 /// <summary>Keeps private keys and data out of git.</summary>
 internal static class GitIgnore
 {
-    private const string Everything = "*";
+    public const string Name = ".gitignore", Everything = "*";
 
     /// <summary>Adds the patterns that the directory's <c>.gitignore</c> lacks.</summary>
     public static void Add(string folder, params string[] patterns)
     {
-        var file = Path.Combine(folder, ".gitignore");
+        var file = Path.Combine(folder, Name);
         var text = File.Exists(file) ? File.ReadAllText(file) : "";
         var lines = text.Split('\n', StringSplitOptions.TrimEntries);
         if (lines.Where(line => line.Length > 0).SequenceEqual([Everything]) || patterns.Except(lines).ToArray() is not [_, ..] missing)
             return;
         File.AppendAllText(file, $"{(text is "" or [.., '\n'] ? "" : "\n")}{string.Join('\n', missing)}\n");
     }
-
-    /// <summary>For new CAs. In a directory that has other uses, such as that of a project, it names only the secrets.</summary>
-    public static void AddCredentials(string folder) => Add(
-        folder, Directory.EnumerateFileSystemEntries(folder).All(IsCredential) ? [Everything] : ["*.key", "*root-password", "lutra.env"]);
 
     /// <summary>Creates a data directory, all of which is ignored. One that exists may have other uses, and gets the pattern.</summary>
     public static void CreateDataFolder(string folder, string pattern)
@@ -36,8 +30,4 @@ internal static class GitIgnore
             // A node must also start on a full disk.
         }
     }
-
-    private static bool IsCredential(string path) => Path.GetExtension(path) is ".crt" or ".key"
-        || Path.GetFileName(path) is "root-password" or "rotation"
-        || Directory.Exists(Path.Combine(path, "credentials"));
 }
