@@ -32,16 +32,5 @@ internal static class StoredNodes
     private static StoredNode? ReadSoleOther(string directory, string label) =>
         FoldersIn(directory) is [var only] && Path.GetFileName(only) != label ? FolderTools.ReadNode(only, locks: true) : null;
 
-    // A folder that cannot be read is reported when the node opens it.
-    private static string[] FoldersIn(string directory)
-    {
-        try
-        {
-            return FolderTools.NodeFoldersIn(directory);
-        }
-        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
-        {
-            return [];
-        }
-    }
+    private static string[] FoldersIn(string directory) => FolderTools.ReadableNodeFoldersIn(directory);
 }

@@ -15,7 +15,7 @@ internal static class Exposure
         if (reachable is null || server.InsecureListen || node.Mode == NodeMode.Etcd)
             return null;
         if (server is { Rest.PeerDoor: not null, Tls.Peers.SkipVerification: true }
-            && PeerSecurity.RefusalOfListening(node, $"{reachable}") is { } open)
+            && PeerSecurity.RefusalOfListening(node, $"{reachable}", isMember: false) is { } open)
             throw ListenException.Refused(open);
         var names = node.Names;
         return server.Tls is { ClientCertificateRequired: true } ? null : new UsersDemand(

@@ -21,6 +21,7 @@ public sealed class SafeStartTests : IDisposable
     [InlineData("A=", "--listen=0.0.0.0:PORT --auto-tls " + Secret, "--initial-root-password")]
     [InlineData("A=", "--listen=0.0.0.0:PORT --auto-tls " + Password, "as peers")]
     [InlineData("A=", "--peer-addr=db1:2380", "--peer-secret")]
+    [InlineData("A=", "--peer-addr=db1:2380 --peer-secret=cleartext,0123456789abcdef0123456789abcdef", "remove \"cleartext\"")]
     [InlineData("LUTRA_INITIAL_ROOT_PASSWORD=", "", "LUTRA_INITIAL_ROOT_PASSWORD is empty")]
     [InlineData("LUTRA_PEER_SECRET_FILE=", "", "LUTRA_PEER_SECRET_FILE is empty")]
     [InlineData("LUTRA_BACKUP_KEY_FILE=", "--backup-to=backup", "LUTRA_BACKUP_KEY_FILE is empty")]

@@ -4,6 +4,7 @@ using Lutra.Cli.Commands.Snapshots;
 using Lutra.Cli.Output;
 using Lutra.Cli.Settings;
 using Lutra.Hosting;
+using Lutra.Node.Api.Host;
 using Lutra.Node.Backup.Tools;
 using Lutra.Node.Model;
 using Lutra.Node.Model.Options;
@@ -117,7 +118,7 @@ internal static class EtcdCommand
         {
             if (DataFolder.FindMistake(folder, settings.Node.OriginOf(OptionTable.Dir), label, cluster) is { } mistake)
                 settings.Refuse(mistake);
-            else if ((DataFolder.FindStoppedStore(settings.Node) ?? DataFolder.FindEtcdData(settings.Node)) is { } beside)
+            else if ((FirstStart.FindStoppedStore(settings.Node) ?? DataFolder.FindEtcdData(settings.Node)) is { } beside)
                 settings.Refuse(beside);
             return null;
         }

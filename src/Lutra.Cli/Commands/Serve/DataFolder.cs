@@ -1,5 +1,6 @@
 using Lutra.Cli.Settings;
 using Lutra.Hosting;
+using Lutra.Node.Api.Host;
 using Lutra.Node.Backup.Tools;
 using Lutra.Node.Model.Options;
 
@@ -83,26 +84,13 @@ internal static class DataFolder
             : null;
     }
 
-    /// <summary>Why a node would create a cluster of one beside a stopped one, as with a mistyped id; or null.</summary>
-    public static string? FindStoppedStore(LutraNodeOptions node)
-    {
-        if (node.Peers.Count > 1 || !MayCreate(node))
-            return null;
-        var names = node.Names;
-        return StoredNodes.LabelsIn(node.Directory).FirstOrDefault(other => FolderTools.IsStoppedStore(Path.Combine(node.Directory, other)))
-            is { } stopped
-            ? $"Node {node.Label} would start empty, although {node.Directory} has the data of node {stopped}. To use that data, "
-                + $"start with {names[OptionTable.Id]} {stopped}. To start empty, add {names[OptionTable.CreateCluster]} once."
-            : null;
-    }
-
     /// <summary>
     /// Why a node would start empty beside data that may be etcd's; or null. That is an unreadable <c>member</c>, or the volume of
     /// Bitnami's image, mounted at the data directory, the working directory or its usual path.
     /// </summary>
     public static string? FindEtcdData(LutraNodeOptions node)
     {
-        if (node.Values.Has(OptionTable.Follow) || !MayCreate(node))
+        if (node.Values.Has(OptionTable.Follow) || !FirstStart.MayCreateUnasked(node))
             return null;
         string[] bitnami = [Path.Combine(node.Directory, "data"), "data", "/bitnami/etcd/data"];
         var own = Path.Combine(node.Directory, "member");
@@ -115,9 +103,6 @@ internal static class DataFolder
                 + $"docs/etcd/containers.md. To start empty, add {node.Names[OptionTable.CreateCluster]} once.";
         return mistakes.FirstOrDefault();
     }
-
-    private static bool MayCreate(LutraNodeOptions node) =>
-        node is { Join: false, CreateCluster: false } && !StoredNodes.LabelsIn(node.Directory).Contains(node.Label);
 
     private static bool IsForbidden(string directory)
     {

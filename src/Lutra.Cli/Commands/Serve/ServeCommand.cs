@@ -3,6 +3,7 @@ using Lutra.Cli.Commands.Shell;
 using Lutra.Cli.Output;
 using Lutra.Cli.Settings;
 using Lutra.Hosting;
+using Lutra.Node.Api.Host;
 using Lutra.Node.Model.Options;
 
 namespace Lutra.Cli.Commands.Serve;
@@ -70,7 +71,7 @@ internal static class ServeCommand
             errors.Add(mistake);
         if (DataFolder.FindIgnoredRestore(node) is { } ignored)
             errors.Add(ignored);
-        if (errors.Count == 0 && (DataFolder.FindStoppedStore(node) ?? DataFolder.FindEtcdData(node)) is { } beside)
+        if (errors.Count == 0 && (FirstStart.FindStoppedStore(node) ?? DataFolder.FindEtcdData(node)) is { } beside)
             errors.Add(beside);
         return DataFolder.ExplainEmptyStart(node.Directory, node.Label, node.LabelGiven) is { } note
             ? options with { Notes = [note] }

@@ -129,6 +129,7 @@ internal sealed class NodeLifecycle
         {
             if (stopping)
                 throw new LutraException(LutraError.Stopped, "The node has stopped and cannot start again. Create another one.");
+            FirstStart.Check(Options);
             Audit.Access?.Open();
             running ??= NodeHost.Start(Options, Log, reporter, () => ClientTls);
             startedOrStopped.TrySetResult();

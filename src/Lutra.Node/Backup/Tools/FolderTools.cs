@@ -77,6 +77,19 @@ internal static class FolderTools
     internal static string[] NodeFoldersIn(string directory) => !Directory.Exists(directory) ? []
         : [.. Directory.EnumerateDirectories(directory).Where(IsNodeFolder).Order(StringComparer.Ordinal)];
 
+    /// <summary>None if the directory cannot be read, which is reported when a node opens it.</summary>
+    internal static string[] ReadableNodeFoldersIn(string directory)
+    {
+        try
+        {
+            return NodeFoldersIn(directory);
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            return [];
+        }
+    }
+
     /// <param name="locks">Whether to find out if the node is in use. A process that starts on it at that moment is refused.</param>
     internal static StoredNode ReadNode(string folder, bool locks)
     {

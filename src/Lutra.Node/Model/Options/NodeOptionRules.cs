@@ -46,9 +46,10 @@ internal sealed class NodeOptionRules(LutraNodeOptions options)
             Add(new PeerSecrets(options.PeerSecret).ErrorIn(names));
         if (options is { PeerSecret: not null, PeerTls: not null })
             errors.Add($"{secret} and peer certificates cannot be combined.");
-        var listened = PeerSecurity.ListenersOf(options).Select(url => url.Address);
-        if (errors.Count == 0 && listened.FirstOrDefault(PeerSecurity.IsReachable) is { } reachable)
-            Add(PeerSecurity.RefusalOfListening(options, reachable));
+
+        // Only the start can tell whether the node is a member.
+        if (errors.Count == 0)
+            Add(PeerSecurity.RefusalOfListeners(options, isMember: true));
         if (!options.AutoMembership)
             return;
         var automatic = names[OptionTable.AutoMembership];

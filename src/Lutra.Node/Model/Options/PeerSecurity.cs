@@ -16,15 +16,24 @@ internal static class PeerSecurity
     public static bool IsExposed(LutraNodeOptions options) => options.PeerSecret is not null && !RequiresSecret(options);
 
     /// <summary>Why the node must not accept peers at an address that other machines can reach, or null.</summary>
-    public static string? RefusalOfListening(LutraNodeOptions options, string address)
+    /// <param name="isMember">Whether the node has a cluster. Only then can it be on its way from cleartext to a secret.</param>
+    public static string? RefusalOfListening(LutraNodeOptions options, string address, bool isMember)
     {
-        if (VerifiesPeers(options) || options is { PeerSecret: not null } or { InsecurePeers: true } or { Mode: NodeMode.Etcd })
+        if (VerifiesPeers(options) || (isMember && IsExposed(options)) || options is { InsecurePeers: true } or { Mode: NodeMode.Etcd })
             return null;
         var names = options.Names;
-        return $"Other machines can connect to {address} as peers, and so read and change all data. Set {names[OptionTable.PeerSecret]} "
-            + $"on all nodes; in a running cluster, first as \"{PeerSecrets.Cleartext},SECRET\". If the network is trusted, set "
-            + $"{(names.IsEmbedded ? nameof(LutraNodeOptions.InsecurePeers) : names[OptionTable.InsecureListen])} instead.";
+        var remedy = IsExposed(options)
+            ? $"This node is new, so remove \"{PeerSecrets.Cleartext}\" from {names[OptionTable.PeerSecret]}"
+            : $"Set {names[OptionTable.PeerSecret]} on all nodes; in a running cluster, first as \"{PeerSecrets.Cleartext},SECRET\"";
+        return $"Other machines can connect to {address} as peers, and so read and change all data. {remedy}. If the network is trusted, "
+            + $"set {(names.IsEmbedded ? nameof(LutraNodeOptions.InsecurePeers) : names[OptionTable.InsecureListen])} instead.";
     }
+
+    /// <summary>The same for the addresses that only peers use.</summary>
+    public static string? RefusalOfListeners(LutraNodeOptions options, bool isMember) =>
+        ListenersOf(options).Select(url => url.Address).FirstOrDefault(IsReachable) is { } reachable
+            ? RefusalOfListening(options, reachable, isMember)
+            : null;
 
     /// <summary>The addresses that only peers use.</summary>
     public static IReadOnlyList<HttpUrl> ListenersOf(LutraNodeOptions options) => !options.ListenForPeers ? []
