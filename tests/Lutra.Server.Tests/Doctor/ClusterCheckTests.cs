@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Lutra.Node.Api.Reports;
 using Lutra.Node.Model.Options;
+using Lutra.Node.Peers.Messages;
 using Lutra.Protocol.Operators;
 using Lutra.Server.Doctor;
 using Lutra.Server.Doctor.Checks;
@@ -22,6 +23,14 @@ public sealed class ClusterCheckTests
 
     [Fact]
     public void A_few_elections_are_no_finding() => Assert.Empty(Check(Healthy, Healthy + ",\"recent_elections\":3", Healthy));
+
+    [Fact]
+    public void A_peer_that_is_too_old_needs_an_upgrade_and_no_look_at_the_network()
+    {
+        var link = $$""" "peers":[{"id":"2","name":"2","failure":"Refused: {{PeerProtocol.UpgradeAdvice}}"}]""";
+        var finding = Assert.Single(Check($"{Healthy},{link}", null, Healthy), one => one.Code == "unreachable");
+        Assert.Equal(("Node 2 is too old.", PeerProtocol.UpgradeAdvice), (finding.Text, finding.Advice));
+    }
 
     [Fact]
     public void A_finding_is_sent_with_its_code_and_subject()

@@ -1,5 +1,6 @@
 using Lutra.Node.Api.Reports;
 using Lutra.Node.Model.Options;
+using Lutra.Node.Peers.Messages;
 using Lutra.Protocol.Operators;
 
 namespace Lutra.Server.Doctor.Checks;
@@ -61,6 +62,12 @@ internal static class MemberCheck
                 $"{link.Failure?.TrimEnd('.')}. " + (cluster.Own.Certificates?.Any(certificate => certificate.ForPeers) == true
                     ? "Give it a valid peer certificate and the CAs that the other nodes have. After 'lutra init', copy its credentials."
                     : $"Give all nodes the same {cluster.Names[OptionTable.PeerSecret]}, or valid certificates of the same CA."));
+        }
+
+        if (link?.Failure?.Contains(PeerProtocol.UpgradeAdvice, StringComparison.Ordinal) == true)
+        {
+            return new Finding(
+                "unreachable", member.Name, FindingLevel.Problem, $"Node {member.Name} is too old.", PeerProtocol.UpgradeAdvice);
         }
 
         MemberReport[] connected = [.. cluster.Reports.Where(report => report.PeerOf(member.Member) is { Connected: true })];
