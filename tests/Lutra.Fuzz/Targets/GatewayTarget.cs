@@ -26,6 +26,13 @@ internal sealed class GatewayTarget : FuzzTarget
 
     private static readonly JsonFormatter Formatter = new(JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true));
 
+    // The only invalid requests that get the status 500. etcd gives them the code UNKNOWN, and the gateway answers as etcd does.
+    private static readonly string[] RefusalsOfEtcd =
+    [
+        """{"error":"\"leader\" field must be provided","code":2,"message":"\"leader\" field must be provided"}""",
+        """{"error":"etcdserver: unknown method","code":2,"message":"etcdserver: unknown method"}""",
+    ];
+
     private readonly UnforeseenFailures failures = new();
     private readonly EtcdApi api;
     private readonly EtcdGateway gateway;
@@ -64,11 +71,8 @@ internal sealed class GatewayTarget : FuzzTarget
         var target = RestRoutes.Table.Find(http, mount: "").Target;
         if (!EtcdGateway.Serves(target))
             return;
+        Answer(http, target);
         var path = $"/{target.Subpath}";
-
-        // A stream of watches outlasts its request.
-        if (path != "/watch")
-            Answer(http, target);
         if (GatewayRoute.All.FirstOrDefault(route => route.Path == path) is { } known)
             ReadMessages(known, input);
     }
@@ -77,13 +81,23 @@ internal sealed class GatewayTarget : FuzzTarget
 
     private void Answer(HttpContext http, RequestTarget target)
     {
-        Require(gateway.HandleAsync(http, target).Wait(TimeSpan.FromMinutes(1)), "the request has no end");
+        using var client = new CancellationTokenSource();
+        using var body = new MemoryStream();
+        (http.RequestAborted, http.Response.Body) = (client.Token, body);
+        var answer = gateway.HandleAsync(http, target);
+
+        // As in etcd, a stream of watches outlasts its requests, and ends when the client leaves.
+        if (Uri.UnescapeDataString($"{target.Subpath}") == "watch")
+            client.Cancel();
+        Require(answer.Wait(TimeSpan.FromMinutes(1)), "the request has no end");
         CompletingResponse.Complete(http);
         if (failures.Take() is { } failure)
             throw new InvalidDataException("The request failed in a way that nobody foresaw.", failure);
-
-        // Like etcd, the gateway answers a refusal with the code UNKNOWN with 500.
-        Require(http.Response.StatusCode is >= 200 and <= 501 or 503, $"the answer is {http.Response.StatusCode}");
+        Bed(() => http.Response.BodyWriter.FlushAsync().AsTask().Result);
+        var text = Bed(() => Encoding.UTF8.GetString(body.ToArray()));
+        Require(
+            http.Response.StatusCode is >= 200 and < 500 or 501 or 503 || RefusalsOfEtcd.Contains(text),
+            $"the answer is {http.Response.StatusCode}: {text}");
         Require(api.Accounts.All.Connections == 0, "the account of the request is still open");
     }
 
