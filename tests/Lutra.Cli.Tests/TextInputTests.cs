@@ -1,6 +1,9 @@
 using System.Text;
 using Lutra.Abstractions.Values;
 using Lutra.Cli.Documents;
+using Lutra.Client.Tokens;
+using Lutra.Hosting.Following;
+using Lutra.Node.Model.Options;
 
 namespace Lutra.Cli.Tests;
 
@@ -62,6 +65,40 @@ public sealed class TextInputTests
         Assert.Equal("put a 1", reader.ReadLine());
         var refusal = Assert.Throws<LutraException>(reader.ReadLine);
         Assert.StartsWith("Cannot read names.txt after line 1:", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    [InlineData("utf-32BE")]
+    public void A_password_is_read_whole_and_nothing_after_it(string name)
+    {
+        var (encoding, password) = (Encoding.GetEncoding(name), $"上\uffff\ufffd🦦{new string('x', 70_000)}");
+        byte[] line = [.. encoding.Preamble, .. encoding.GetBytes($"{password}\r\n")];
+        using var pipe = new MemoryStream([.. line, .. encoding.GetBytes("ötter")]);
+        using var reader = new TextInput(pipe, "the pipe");
+        Assert.Equal(password, reader.ReadLineExactly());
+        Assert.Equal(line.Length, pipe.Position);
+        using var rest = new StreamReader(reader.OpenRest());
+        Assert.Equal("ötter", rest.ReadToEnd());
+    }
+
+    [Fact]
+    public async Task A_token_file_and_the_user_file_of_a_standby_are_refused_likewise()
+    {
+        var path = Path.GetTempFileName();
+        try
+        {
+            await File.WriteAllTextAsync(path, "root:grün", Encoding.Latin1);
+            var follow = new FollowSettings([], null, new("root", "old"), TimeSpan.Zero, OptionNames.Serve) { UserFile = path };
+            Assert.Contains($"{path}: it is not UTF-8", Assert.Throws<LutraException>(follow.ReadUser).Message, StringComparison.Ordinal);
+            var refusal = await Assert.ThrowsAsync<LutraException>(async () => await new TokenFile(path).GetAsync(CancellationToken.None));
+            Assert.Contains("it is not UTF-8", refusal.Message, StringComparison.Ordinal);
+        }
+        finally
+        {
+            File.Delete(path);
+        }
     }
 
     private static List<string> Read(byte[] bytes)

@@ -57,8 +57,8 @@ internal static class InputFile
             (start, whole) = await PeekAsync(new GZipStream(whole, CompressionMode.Decompress), cancellationToken);
         if (FileKind.FindOtherThanText(start) is { } other)
             throw new LutraException(LutraError.InvalidArgument, $"The input is {other}");
-        var (encoding, markBytes) = TextInput.EncodingOf(start);
-        await whole.ReadExactlyAsync(new byte[markBytes], cancellationToken);
+        var encoding = TextInput.EncodingOf(start);
+        await whole.ReadExactlyAsync(new byte[encoding.Preamble.Length], cancellationToken);
         return encoding is UTF8Encoding ? whole : Encoding.CreateTranscodingStream(whole, encoding, TextFormat.Utf8);
     }
 

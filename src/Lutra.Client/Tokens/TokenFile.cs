@@ -1,3 +1,5 @@
+using Lutra.Abstractions.Values;
+
 namespace Lutra.Client.Tokens;
 
 /// <summary>A file with a token that another program renews. Thread-safe.</summary>
@@ -24,7 +26,7 @@ internal sealed class TokenFile(string path) : TokenSource(path)
             {
                 return token = Load();
             }
-            catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+            catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or LutraException)
             {
                 return token ?? throw new LutraException(LutraError.InvalidArgument, $"Cannot use the token file {Name}: {fault.Message}");
             }
@@ -40,7 +42,8 @@ internal sealed class TokenFile(string path) : TokenSource(path)
 
     private string Load()
     {
-        using var reader = new StreamReader(new FileStream(Name, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
+        var file = new FileStream(Name, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        using var reader = new TextInput(file, "its content");
         var buffer = new char[LengthMax];
         var length = reader.ReadBlock(buffer);
         return Parse(buffer.AsSpan(0, length))

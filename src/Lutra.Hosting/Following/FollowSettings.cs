@@ -51,18 +51,12 @@ internal sealed record FollowSettings(
         }
     }
 
-    /// <summary>The user that the file has now; that of the start if it has none, or is no longer text.</summary>
+    /// <summary>The user that the file has now; that of the start if it has none.</summary>
+    /// <exception cref="LutraException">The file is not text.</exception>
     public ClientCredentials? ReadUser()
     {
-        try
-        {
-            var login = TextInput.Decode(Reread(UserFile), UserFile ?? "").TrimEnd('\r', '\n');
-            return ClientCredentials.Parse(login) is ([_, ..] name, { } password) ? new(name, password) : User;
-        }
-        catch (LutraException)
-        {
-            return User;
-        }
+        var login = TextInput.Decode(Reread(UserFile), UserFile ?? "").TrimEnd('\r', '\n');
+        return ClientCredentials.Parse(login) is ([_, ..] name, { } password) ? new(name, password) : User;
     }
 
     /// <summary>Changes with the contents of the files of credentials.</summary>

@@ -251,7 +251,7 @@ internal sealed class SourceMember : IDisposable
             {
                 channel = new SourceChannel(Endpoint, settings, HashStallMax);
             }
-            catch (Tls.TlsException invalid)
+            catch (Exception invalid) when (invalid is Tls.TlsException or LutraException)
             {
                 throw new LutraException(failure.Error, $"{failure.Message} {invalid.Message}", failure);
             }

@@ -95,10 +95,7 @@ internal sealed class ClusterFolder(string folder, Issuer issuer)
     public void Share(Machine machine)
     {
         foreach (var name in (string[])[$"{Authorities.ClientCa}.crt", $"{Authorities.PeerCa}.crt", Password])
-        {
-            var text = TextInput.Decode(File.ReadAllBytes(In(name)), In(name));
-            OutputFile.WriteText(CredentialOf(machine, name), text, isSecret: name == Password);
-        }
+            OutputFile.WriteText(CredentialOf(machine, name), TextInput.ReadFile(In(name)), isSecret: name == Password);
 
         // scp gives a directory the mode of its source, and the node's user must be able to enter it. The keys have their own modes.
         if (!OperatingSystem.IsWindows())

@@ -1,5 +1,6 @@
 using System.Net;
 using Lutra.Abstractions;
+using Lutra.Abstractions.Values;
 using Lutra.Cli.Commands.Serve;
 using Lutra.Cli.Settings;
 using Lutra.Node.Model.Options;
@@ -49,6 +50,6 @@ internal sealed record Machine(string Host, MachineSettings Settings, bool IsNew
             throw new IOException(errors[0]);
         if (file?.Find(OptionTable.Id.Key) is null || HostAndPort.TryParse(file.Find(OptionTable.Addr.Key)?.Text ?? "") is null)
             throw new IOException($"{path} must set id and addr, because the other machines list them as a peer.");
-        return new(Path.GetFileName(folder), new(File.ReadAllText(path)), IsNew: false);
+        return new(Path.GetFileName(folder), new(TextInput.ReadFile(path)), IsNew: false);
     }
 }

@@ -1,3 +1,4 @@
+using Lutra.Abstractions.Values;
 using Lutra.Cli.Commands.Certificates;
 using Lutra.Cli.Output;
 using Lutra.Node.Model.Options;
@@ -38,7 +39,7 @@ internal sealed class Rotation(ClusterFolder cluster)
 
     /// <summary>Null if no rotation is under way.</summary>
     private RotationRound? Last => !File.Exists(record) ? null
-        : File.ReadAllText(record).Trim() == NameOf(RotationRound.Switch) ? RotationRound.Switch
+        : TextInput.ReadFile(record).Trim() == NameOf(RotationRound.Switch) ? RotationRound.Switch
         : RotationRound.Begin;
 
     public static string NameOf(RotationRound round) => round.ToString().ToLowerInvariant();
@@ -118,7 +119,7 @@ internal sealed class Rotation(ClusterFolder cluster)
     {
         if (!File.Exists(cluster.In(OldPassword)))
             CopyPassword(cluster.In(ClusterFolder.Password), OldPassword);
-        HasNewPassword = File.ReadAllText(cluster.In(OldPassword)) == File.ReadAllText(cluster.In(ClusterFolder.Password));
+        HasNewPassword = TextInput.ReadFile(cluster.In(OldPassword)) == TextInput.ReadFile(cluster.In(ClusterFolder.Password));
         if (HasNewPassword)
             cluster.GeneratePassword();
     }
@@ -128,7 +129,7 @@ internal sealed class Rotation(ClusterFolder cluster)
     private void Record(RotationRound round) => OutputFile.WriteText(record, NameOf(round) + "\n", isSecret: false);
 
     private void CopyPassword(string source, string name) =>
-        OutputFile.WriteText(cluster.In(name), File.ReadAllText(source), isSecret: true);
+        OutputFile.WriteText(cluster.In(name), TextInput.ReadFile(source), isSecret: true);
 
     /// <summary>With other files or CAs, a node would keep trusting the old CAs, or would lose its peers or clients.</summary>
     private void RefuseOtherTrust(Machine machine)

@@ -12,7 +12,6 @@ internal sealed partial class SettingsSource
 {
     private readonly DocumentFormat format;
     private readonly Encoding encoding;
-    private readonly byte[] byteOrderMark;
     private readonly byte[] utf8;
     private string[]? lines;
 
@@ -21,9 +20,8 @@ internal sealed partial class SettingsSource
     {
         try
         {
-            (encoding, var markBytes) = TextInput.EncodingOf(content);
-            byteOrderMark = content[..markBytes];
-            utf8 = Transcode(content[markBytes..], encoding, TextFormat.Utf8);
+            encoding = TextInput.EncodingOf(content);
+            utf8 = Transcode(content[encoding.Preamble.Length..], encoding, TextFormat.Utf8);
         }
         catch (Exception fault) when (fault is InvalidDataException or DecoderFallbackException)
         {
@@ -55,7 +53,7 @@ internal sealed partial class SettingsSource
         var replaced = OffsetEncoding.GetBytes(result.Append(text[copied..]).ToString());
         var expected = Settings.Select(each => (each.Path, values.GetValueOrDefault(each.Source, each.Value)));
         return DocumentFile.Read(replaced, format).Settings.Select(each => (each.Path, each.Value)).SequenceEqual(expected)
-            ? [.. byteOrderMark, .. Transcode(replaced, TextFormat.Utf8, encoding)]
+            ? [.. encoding.Preamble, .. Transcode(replaced, TextFormat.Utf8, encoding)]
             : throw new LutraException(
                 LutraError.InvalidArgument, "Replacing these values would change other settings. Write each as one quoted string.");
     }
