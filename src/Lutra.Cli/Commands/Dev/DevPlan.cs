@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net;
 using System.Net.NetworkInformation;
-using Lutra.Abstractions.Values;
 using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Commands.Dev;
@@ -73,7 +72,7 @@ internal sealed class DevPlan
     private static DevPlan Kept(string path, int? nodes)
     {
         var members = new List<DevMember>();
-        foreach (var line in TextInput.ReadFile(path).ReplaceLineEndings("\n").Split('\n').Where(line => line is not ([] or ['#', ..])))
+        foreach (var line in File.ReadLines(path).Where(line => !line.StartsWith('#')))
             members.Add(Read(line) is { } member && member.Number == members.Count + 1 ? member : throw new IOException($"{path} is corrupt at \"{line}\". Delete the directory to start over."));
         var plan = new DevPlan(path, members);
         if (plan.Members.Count == 0 || (nodes is not null && plan.Members.Count != nodes))
