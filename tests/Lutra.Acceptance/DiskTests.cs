@@ -49,7 +49,11 @@ public sealed class DiskTests
             new Client.LutraClientOptions { Endpoints = [new Uri($"http://localhost:{port}")], Timeout = Soon });
         var put = new PutOperation("status"u8.ToArray(), Incompressible.Bytes(250_000));
         for (var written = 0; written < 1000; written++)
+        {
             await Poll.UntilAsync(IsAcceptedAsync);
+            var log = new DirectoryInfo(Path.Combine(disk.Path, "1", "log")).EnumerateFiles();
+            Assert.InRange(log.Where(file => file.Exists).Sum(file => file.Length), 1, 120 << 20);
+        }
 
         // Writes are refused for a moment, while the store gives up history.
         async Task<bool> IsAcceptedAsync()
