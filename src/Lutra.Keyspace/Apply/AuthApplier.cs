@@ -262,7 +262,9 @@ internal sealed class AuthApplier(TableStore tables)
         if (!State.Users.ContainsKey(command.User))
             return new Outcome(null, NoUser(command.User));
         var token = string.Create(CultureInfo.InvariantCulture, $"{command.RandomPart}.{index}");
-        Events.Add(new TokenIssued(command.User, token) { Login = envelope, IsHashed = command.IsHashed });
+        Events.Add(command.Notice is { } notice
+            ? new SessionChanged(command.User, notice, envelope)
+            : new TokenIssued(command.User, token) { Login = envelope, IsHashed = command.IsHashed });
         return new Outcome(new GrantTokenResult(revision, token), null);
     }
 

@@ -15,6 +15,8 @@ internal sealed record TokenIssued(string User, string Token) : AuthEvent
     internal bool IsHashed { get; init; }
 }
 
+internal sealed record SessionChanged(string User, SessionNotice Notice, CommandEnvelope Envelope) : AuthEvent;
+
 /// <summary>The user was deleted or has a new password, so its tokens are invalid.</summary>
 internal sealed record UserTokensRevoked(string User) : AuthEvent;
 

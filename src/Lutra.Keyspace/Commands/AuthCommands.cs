@@ -54,4 +54,7 @@ internal sealed record GrantTokenCommand(string User, string RandomPart, ulong A
 {
     /// <summary>Whether <see cref="RandomPart"/> is only the hash of that part, as it then is in the result and the event.</summary>
     internal bool IsHashed { get; init; }
+
+    /// <summary>Not null if the command concerns an earlier token, and grants none.</summary>
+    internal SessionNotice? Notice => IsHashed ? SessionNotice.Parse(RandomPart) : null;
 }

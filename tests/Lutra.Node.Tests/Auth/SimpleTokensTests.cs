@@ -1,6 +1,9 @@
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Model;
+using Lutra.Node.Platform;
 using Lutra.Node.Replica.Apply;
+using Lutra.Raft;
+using Lutra.Storage.Files;
 
 namespace Lutra.Node.Tests.Auth;
 
@@ -31,7 +34,6 @@ public sealed class SimpleTokensTests
             Assert.Equal("u", tokens.Use("t.1"));
         now++;
         Assert.Null(tokens.Use("t.1"));
-        Assert.Equal(0, tokens.Count);
     }
 
     [Fact]
@@ -67,4 +69,52 @@ public sealed class SimpleTokensTests
         tokens.Applied([new UserTokensRevoked("u")]);
         Assert.Null(tokens.Use("secret.2"));
     }
+
+    [Fact]
+    public void A_renewal_extends_a_token_that_is_unused_here_but_not_one_that_was_signed_out()
+    {
+        tokens.Applied([new TokenIssued("u", "a.1"), new TokenIssued("u", "b.2"), new TokenIssued("u", "c.3")]);
+        now = 900;
+        tokens.Applied([Notice(1, ends: false), Notice(2, ends: true), Notice(2, ends: false), Notice(1, ends: true) with { User = "v" }]);
+        now = 1050;
+        Assert.Equal(("u", null, null), (tokens.Use("a.1"), tokens.Use("b.2"), tokens.Use("c.3")));
+        Assert.False(tokens.IsDueForRenewal("a.1"));
+        now = 1100;
+        Assert.True(tokens.IsDueForRenewal("a.1"));
+    }
+
+    [Theory]
+    [InlineData(999, 1, "u")]
+    [InlineData(1000, 1, null)]
+    [InlineData(999, 2, null)]
+    public void A_restart_without_the_log_keeps_the_sessions_that_have_not_ended(long restartMillis, int cluster, string? user)
+    {
+        var files = new MemoryDirectory();
+        Start(0, 1).Applied(
+        [
+            new TokenIssued("u", "a.1"), new TokenIssued("u", "b.2"), new TokenIssued("u", "c.3"), Notice(1, ends: false),
+            Notice(2, ends: false), Notice(2, ends: true),
+        ]);
+        var restarted = Start(restartMillis, cluster);
+        Assert.Equal((user, null, null), (restarted.Use("a.1"), restarted.Use("b.2"), restarted.Use("c.3")));
+
+        restarted.Applied([new UserTokensRevoked("u")]);
+        Assert.Null(Start(restartMillis, cluster).Use("a.1"));
+
+        SimpleTokens Start(long wallMillis, int id) =>
+            new(() => 0, ttlMillis: 1000, wallMillis, origin: 7, new SessionFile(files, new ClusterId((UInt128)id), Assert.Fail));
+    }
+
+    [Fact]
+    public void The_file_of_sessions_and_the_notices_have_the_documented_bytes()
+    {
+        var files = new MemoryDirectory();
+        new SessionFile(files, new ClusterId(5), Assert.Fail).Save([new("h.1", "u", 300)]);
+        var payload = new ChecksummedFile(files, "sessions", version: 1, sizeBytesMax: 100).Read()!;
+        Assert.Equal($"05{new string('0', 30)}03682E310175AC02", Convert.ToHexString(payload));
+        Assert.Equal("Renewal1 SignOut12", $"{new SessionNotice(1, Ends: false)} {new SessionNotice(12, Ends: true)}");
+        Assert.Null(SessionNotice.Parse(TokenText.HashOf("SignOut12")));
+    }
+
+    private static SessionChanged Notice(ulong login, bool ends) => new("u", new SessionNotice(login, ends), new(new(7, 1), 0));
 }

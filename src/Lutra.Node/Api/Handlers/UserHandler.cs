@@ -106,17 +106,39 @@ internal sealed class UserHandler(NodeLoop loop, LutraNodeOptions options, Write
         if (replica.State.Tokens.Use(token) is { } user)
             return user;
 
-        // The number after the last dot is the index of the entry that granted the token. If this node has not applied it yet, it waits. It
-        // may also have applied it since the first lookup.
-        if (token.Length > SimpleTokens.TokenLengthMax || !ulong.TryParse(token.AsSpan(token.LastIndexOf('.') + 1), out var index))
+        // This node may not have applied the entry that granted or renewed the token yet, or may have applied it since the first lookup.
+        if (token.Length > SimpleTokens.TokenLengthMax || TokenText.IndexOf(token) is not { } index)
             return null;
-        if (index > replica.Keyspace.Applied.Index.Value)
+        if (index > replica.Keyspace.Applied.Index.Value || replica.Storage.IsReplaying)
             await reads.UpToDate().AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
         return replica.State.Tokens.Use(token);
     }
 
     /// <summary>The same without waiting.</summary>
     public string? UserOfToken(string token) => loop.Replica?.State.Tokens.Use(token);
+
+    /// <inheritdoc cref="SimpleTokens.IsDueForRenewal"/>
+    public bool IsDueForRenewal(string token) => loop.Replica?.State.Tokens.IsDueForRenewal(token) ?? false;
+
+    /// <summary>Renews or ends a simple token at every node.</summary>
+    /// <returns>False if it is no valid token of that kind.</returns>
+    public async ValueTask<bool> ChangeSessionAsync(string token, bool ends, CancellationToken cancellationToken)
+    {
+        if (UserOfToken(token) is not { } user)
+            return false;
+        if (TokenText.IndexOf(token) is { } login and > 0)
+        {
+            var notice = new SessionNotice(login, ends).ToString();
+            var command = new GrantTokenCommand(user, notice, CallerOf(user, State).AuthRevision) { IsHashed = true };
+            await writes.Write(command, default, Caller.Inside).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+        else if (ends)
+        {
+            loop.Replica!.State.Tokens.Forget(token);
+        }
+
+        return true;
+    }
 
     private async ValueTask<AuthCommand> CommandOfAsync(AuthChange change, ClientAccount client, CancellationToken cancellationToken) => change switch
     {

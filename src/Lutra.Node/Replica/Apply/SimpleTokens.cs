@@ -1,25 +1,34 @@
 using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Model;
 
 namespace Lutra.Node.Replica.Apply;
 
 /// <summary>
-/// The tokens that were granted through the log, in memory only. A token expires if it is not used at this node for its time to live.
-/// Thread-safe.
+/// The tokens that were granted through the log. A token expires if it is neither used at this node nor renewed through the log for its
+/// time to live. One that has been renewed is a session, and is also kept in a file. Thread-safe.
 /// </summary>
 /// <param name="startWallMillis">The Unix time at which <paramref name="nowMillis"/> was 0.</param>
 /// <param name="origin">Identifies the proposals of this process.</param>
-internal sealed class SimpleTokens(Func<long> nowMillis, long ttlMillis, long startWallMillis, ulong origin)
+internal sealed class SimpleTokens(Func<long> nowMillis, long ttlMillis, long startWallMillis, ulong origin, SessionFile? file = null)
 {
     /// <summary>When this many exist, the least recently used ones are dropped.</summary>
     public const int TokensMax = 100_000;
 
     public const int TokenLengthMax = 128;
 
+    private const int RenewalsPerTtl = 5;
+
     private readonly Lock gate = new();
 
+    // Requests do not wait for the file.
+    private readonly Lock applying = new();
+
     // The flag is part of the key, so that a hash from the log is not accepted as a token.
-    private readonly Dictionary<(string Token, bool IsHashed), Held> held = [];
+    private readonly Dictionary<(string Token, bool IsHashed), Held> held = (file?.Load() ?? []).DistinctBy(one => one.HashedToken)
+        .ToDictionary(one => (one.HashedToken, true), one => Held.Of(one, startWallMillis));
+
+    private bool haveSessionsChanged;
 
     public int Count
     {
@@ -44,69 +53,128 @@ internal sealed class SimpleTokens(Func<long> nowMillis, long ttlMillis, long st
                 held.Add((token, false), found);
             }
 
+            // An expired token stays, because the log may still have a renewal.
             if (found.EndsAtMillis <= now)
-            {
-                held.Remove((token, false));
                 return null;
-            }
-
             found.EndsAtMillis = now + ttlMillis;
             return found.User;
         }
     }
 
-    /// <summary>Applies changes from the log, in order.</summary>
-    public void Applied(IReadOnlyList<AuthEvent> events)
+    /// <summary>Whether a token that has just been used is no session yet, or was last renewed a while ago.</summary>
+    public bool IsDueForRenewal(string token)
     {
         lock (gate)
         {
+            return held.TryGetValue((token, false), out var found) && found.Login > 0
+                && (found.RenewedUntilMillis is not { } until || until - nowMillis() <= ttlMillis - (ttlMillis / RenewalsPerTtl));
+        }
+    }
+
+    /// <summary>Ends a token at this node only.</summary>
+    public void Forget(string token)
+    {
+        lock (gate)
+            held.Remove((token, false));
+    }
+
+    /// <summary>
+    /// Applies changes from the log, in order. Sessions are saved before it returns, and so before the tables let a restart skip the entry
+    /// that ended one.
+    /// </summary>
+    public void Applied(IReadOnlyList<AuthEvent> events)
+    {
+        lock (applying)
+        {
+            if (ApplyAll(events) is { } sessions)
+                file?.Save(sessions);
+        }
+    }
+
+    /// <returns>The sessions, if they have changed.</returns>
+    private List<SessionFile.Session>? ApplyAll(IReadOnlyList<AuthEvent> events)
+    {
+        lock (gate)
+        {
+            haveSessionsChanged = false;
             foreach (var happened in events)
-            {
-                switch (happened)
-                {
-                    case TokenIssued granted:
-                        MakeRoom();
-                        held[(granted.Token, granted.IsHashed)] = new Held(granted.User, IssuedAtMillis(granted) + ttlMillis);
-                        break;
-                    case UserTokensRevoked ended:
-                        RemoveWhere(one => one.User == ended.User);
-                        break;
-                    case AllTokensRevoked:
-                        held.Clear();
-                        break;
-                }
-            }
+                Apply(happened);
+            var now = nowMillis();
+            return !haveSessionsChanged ? null :
+            [
+                .. from one in held
+                   where one.Value.RenewedUntilMillis > now
+                   let hashed = one.Key.IsHashed ? one.Key.Token : TokenText.Hashed(one.Key.Token)
+                   select new SessionFile.Session(hashed, one.Value.User, startWallMillis + one.Value.RenewedUntilMillis!.Value),
+            ];
+        }
+    }
+
+    private void Apply(AuthEvent happened)
+    {
+        switch (happened)
+        {
+            case TokenIssued granted:
+                MakeRoom();
+                held.TryAdd((granted.Token, granted.IsHashed), new Held(granted.User, granted.Token, EndOf(granted.Login)));
+                break;
+            case SessionChanged { Notice.Ends: true } ended:
+                Revoke(one => one.IsOf(ended));
+                break;
+            case SessionChanged renewed:
+                var end = EndOf(renewed.Envelope);
+                foreach (var one in held.Values.Where(one => one.IsOf(renewed) && end > (one.RenewedUntilMillis ?? long.MinValue)))
+                    (one.RenewedUntilMillis, one.EndsAtMillis, haveSessionsChanged) = (end, Math.Max(end, one.EndsAtMillis), true);
+                break;
+            case UserTokensRevoked ended:
+                Revoke(one => one.User == ended.User);
+                break;
+            case AllTokensRevoked:
+                Revoke(static _ => true);
+                break;
         }
     }
 
     // A restarted node applies old logins, which must not begin a new life. Only they are dated by the leader's clock, which may be wrong.
-    private long IssuedAtMillis(TokenIssued token) => token.Login.Proposal.Origin != origin && token.Login.TimeMillis < startWallMillis
-        ? token.Login.TimeMillis - startWallMillis
-        : nowMillis();
+    private long EndOf(CommandEnvelope entry) => ttlMillis
+        + (entry.Proposal.Origin != origin && entry.TimeMillis < startWallMillis ? entry.TimeMillis - startWallMillis : nowMillis());
 
     // Removes a tenth at once, so that a full table is not searched for every new token.
     private void MakeRoom()
     {
         if (held.Count < TokensMax)
             return;
-        var now = nowMillis();
-        RemoveWhere(one => one.EndsAtMillis <= now);
-        if (held.Count < TokensMax)
-            return;
-        foreach (var token in held.OrderBy(one => one.Value.EndsAtMillis).Take(TokensMax / 10).Select(one => one.Key).ToArray())
-            held.Remove(token);
+        var oldest = held.Values.OrderBy(one => one.EndsAtMillis).Take(TokensMax / 10).ToHashSet();
+        Revoke(oldest.Contains);
     }
 
-    private void RemoveWhere(Predicate<Held> condition)
+    private void Revoke(Predicate<Held> condition)
     {
-        foreach (var token in held.Where(one => condition(one.Value)).Select(one => one.Key).ToArray())
+        foreach (var (token, one) in held.Where(one => condition(one.Value)).ToArray())
+        {
             held.Remove(token);
+            haveSessionsChanged |= one.RenewedUntilMillis is not null;
+        }
     }
 
-    private sealed class Held(string user, long endsAtMillis)
+    private sealed class Held(string user, string token, long endsAtMillis)
     {
         public string User => user;
 
+        /// <summary>The index of the entry that granted it; 0 if it was granted without the log.</summary>
+        public ulong Login { get; } = TokenText.IndexOf(token) ?? 0;
+
         public long EndsAtMillis { get; set; } = endsAtMillis;
+
+        /// <summary>Null unless it is a session.</summary>
+        public long? RenewedUntilMillis { get; set; }
+
+        public static Held Of(SessionFile.Session saved, long startWallMillis) =>
+            new(saved.User, saved.HashedToken, saved.EndsAtWallMillis - startWallMillis)
+            {
+                RenewedUntilMillis = saved.EndsAtWallMillis - startWallMillis,
+            };
+
+        public bool IsOf(SessionChanged change) => Login == change.Notice.Login && user == change.User;
     }
 }

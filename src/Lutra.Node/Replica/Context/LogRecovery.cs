@@ -60,13 +60,13 @@ internal static class LogRecovery
         _ => false,
     };
 
-    /// <summary>The last entry that changes users or roles, which a login does not; 0: none.</summary>
+    /// <summary>The last entry that changes users or roles or signs somebody out; 0: none.</summary>
     public static LogIndex LastAuthEntry(IReadOnlyList<Entry> tail)
     {
         for (var at = tail.Count - 1; at >= 0; at--)
         {
             if (tail[at] is { Kind: EntryKind.Command } entry && CommandCodec.IsAuthCommand(entry.Payload.Span)
-                && CommandCodec.Decode(entry.Payload).Command is not GrantTokenCommand)
+                && CommandCodec.Decode(entry.Payload).Command is not GrantTokenCommand { Notice: null or { Ends: false } })
                 return entry.Index;
         }
 

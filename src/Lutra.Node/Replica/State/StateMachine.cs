@@ -44,7 +44,8 @@ internal sealed class StateMachine
         Watchdog = new ApplyWatchdog(tables, options, context.Node.Tell);
 
         Tokens = new SimpleTokens(
-            () => clock.NowMillis, options.TokenTtlSeconds * 1000L, clock.WallMillis - clock.NowMillis, context.Identity.Origin);
+            () => clock.NowMillis, options.TokenTtlSeconds * 1000L, clock.WallMillis - clock.NowMillis, context.Identity.Origin,
+            new SessionFile(context.Node.Files, context.Identity.Cluster, text => context.Node.Log(NodeEventLevel.Warning, text)));
         Watches = new WatchHub(keyspace, scheduler, options.WatchesMax, tuning.Watches);
         RequestReads = new ReadAhead(tables, scheduler.Ready, Math.Max(ReadAhead.ReadersDefault, Environment.ProcessorCount));
         applier = new Applier(keyspace, storage.Tables, Pending, context.Identity.Origin, context.Metrics, new ApplierEvents(
