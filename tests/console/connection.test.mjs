@@ -8,7 +8,7 @@ import { Connection } from '../../src/Lutra.Server/WebConsole/Files/connection.j
 async function follow(context) {
   const pauses = [];
   context.mock.method(globalThis, 'setTimeout', resume => pauses.push(resume));
-  const node = { revision: 1, leader_id: 1, reads: 0, watches: [] };
+  const node = { revision: 1, compact_revision: 0, leader_id: 1, reads: 0, watches: [] };
   const connection = new Connection({
     status: async () => node.isDown ? assert.fail('down') : node,
     watch(keys, signal) {
@@ -68,9 +68,45 @@ test('a tab without the watch stays current, and a hidden one catches up when it
   assert.deepEqual(node.watches.map(signal => signal.aborted), [true, false]);
 });
 
-test('after its deadline, only a write may have been applied', async context => {
+/** Replaces the network by `respond`, which gets the options of each request. */
+function serve(context, respond) {
   globalThis.sessionStorage = { getItem: () => null };
-  context.mock.method(AbortSignal, 'timeout', () => AbortSignal.abort());
-  await assert.rejects(send('POST', 'txn'), /in time\. The change may have been applied\.$/);
-  await assert.rejects(send('POST', 'undo', { query: { dry_run: true } }), /in time\.$/);
+  context.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
+  context.mock.method(globalThis, 'fetch', async (_, options) => respond(options));
+}
+
+const silence = ({ signal }) => new Promise((_, reject) => signal.addEventListener('abort', reject));
+
+test('after a timeout, only a write may have been applied', async context => {
+  serve(context, silence);
+  const [write, preview] = [send('POST', 'txn'), send('POST', 'undo', { query: { dry_run: true } })];
+  context.mock.timers.tick(20_000);
+  await assert.rejects(write, /in time\. The change may have been applied\.$/);
+  await assert.rejects(preview, /in time\.$/);
+});
+
+test('no request times out while the bytes of a transfer arrive', async context => {
+  let link;
+  const signals = [];
+  serve(context, options => signals.push(options.signal) > 1 ? silence(options)
+    : new Response(new ReadableStream({ start: controller => link = controller })));
+  const [transfer, queued] = [send('GET', 'keys'), send('GET', 'status')];
+  for (let part = 0; part < 10; part++) {
+    await settle();
+    context.mock.timers.tick(15_000);
+    link.enqueue(Uint8Array.of(97));
+  }
+  link.close();
+  assert.equal((await transfer).text, 'a'.repeat(10));
+  assert.deepEqual(signals.map(signal => signal.aborted), [false, false]);
+  context.mock.timers.tick(20_000);
+  await assert.rejects(queued, /in time/);
+});
+
+test('a write keeps its idempotency key only until it is answered', async context => {
+  const keys = [];
+  serve(context, ({ headers }) => keys.push(headers['Idempotency-Key']) === 1 ? assert.fail() : new Response('{}'));
+  for (let attempt = 0; attempt < 3; attempt++)
+    await send('POST', 'txn', { json: {}, isRepeatable: true }).catch(() => {});
+  assert.deepEqual([keys[1] === keys[0], keys[2] === keys[0]], [true, false]);
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decode, encode } from '../../src/Lutra.Server/WebConsole/Files/bytes.js';
-import { batchesOf, commonFolder, parseExportedDocument, piecesOf, planImport } from '../../src/Lutra.Server/WebConsole/Files/exports.js';
+import { batchesOf, parseExportedDocument, piecesOf, planImport, sourceFolder } from '../../src/Lutra.Server/WebConsole/Files/exports.js';
 
 const pair = (key, value = '') => ({ key: encode(key), value: encode(value) });
 
@@ -18,9 +18,13 @@ test('an exported document has the keys that the node would read', () => {
   assert.throws(() => parseExportedDocument('p/', '{"a": 1.10}'), /only strings/);
 });
 
-test('the common folder ends with a separator', () => {
-  assert.equal(decode(commonFolder([pair('a/bc/d'), pair('a/bd')])), 'a/');
-  assert.equal(decode(commonFolder([pair('a/b'), pair('c')])), '');
+test('the source of an export is the folder that names the file, or one as deep as the target', () => {
+  const pairs = [pair('six/d/e/1'), pair('six/d/e/2')];
+  assert.equal(sourceFolder(pairs, 'six (1).jsonl', 'a/seven/'), 'six/');
+  assert.equal(sourceFolder(pairs, 'six-d.jsonl', 'seven/'), 'six/d/');
+  assert.equal(sourceFolder(pairs, 'backup.jsonl', 'seven/'), 'six/');
+  assert.equal(sourceFolder([pair('a/bc/d'), pair('a/bd')], 'x', 'b/c/d/'), 'a/');
+  assert.equal(sourceFolder([pair('a/b'), pair('c')], 'keys.jsonl', 'b/'), '');
 });
 
 test('a plan skips equal values, guards each write, and spares leased keys', () => {

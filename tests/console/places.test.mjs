@@ -17,6 +17,8 @@ test('every kind of permission has a name', () => {
   assert.equal(nameOf('a', 'a\0'), 'the key a');
   assert.equal(nameOf('a', 'c'), 'keys from a to before c');
   assert.equal(nameOf('a'), 'keys from a');
+  assert.equal(nameOf('\0'), 'all keys');
+  assert.equal(nameOf('a ', 'a \0'), 'the key a␣');
   assert.equal(nameOf('', undefined, true), 'all keys');
 });
 

@@ -47,6 +47,9 @@ internal sealed class CopyPlan
 
     public ChangeReview Review { get; }
 
+    /// <summary>With an idempotency key, the same plan can be applied again, and gets the first result.</summary>
+    public WriteOptions WriteOptions { get; set; }
+
     /// <summary>Sentences that belong to the preview.</summary>
     public IReadOnlyList<string> Notes => notes;
 
@@ -74,7 +77,9 @@ internal sealed class CopyPlan
         Review.Require(allowed, static kinds => $"allow: {MistakeNames.Of(kinds)}");
         try
         {
-            return writes.Count == 0 ? Revision : await AtomicWrite.TryAsync(store, [.. guards], [.. writes], cancellationToken);
+            return writes.Count == 0
+                ? Revision
+                : await AtomicWrite.TryAsync(store, [.. guards], [.. writes], WriteOptions, cancellationToken);
         }
         catch (LutraException refused) when (refused.Error == LutraError.TooLarge)
         {

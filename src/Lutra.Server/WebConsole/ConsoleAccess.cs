@@ -38,7 +38,7 @@ internal sealed class ConsoleAccess(ServerAddresses addresses, LutraNode node)
     }
 
     // A connection that was handed over may not know its port: then every address must be local.
-    private bool IsLocal(ConnectionInfo connection)
+    public bool IsLocal(ConnectionInfo connection)
     {
         var matching = addresses.Clients.Where(listener => listener.Covers(connection.LocalIpAddress, connection.LocalPort)).ToArray();
         return (matching.Length > 0 ? matching : addresses.Clients).All(listener => listener.Address.IsLoopback);

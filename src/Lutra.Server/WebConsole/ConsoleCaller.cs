@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Model;
+using Lutra.Node.Model.Options;
 using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Diffs;
@@ -9,7 +10,9 @@ using Lutra.Server.Transport.Tls;
 
 namespace Lutra.Server.WebConsole;
 
-/// <summary>Tells the page who the caller is, and which keys it may read and write. The node checks every request again.</summary>
+/// <summary>
+/// Tells the page who the caller is, and which keys it may read and write. Renews and ends its session.
+/// </summary>
 internal static class ConsoleCaller
 {
     /// <summary>The caller is null if it must sign in. If it has sent a token, the refusal says why that was not enough.</summary>
@@ -32,8 +35,25 @@ internal static class ConsoleCaller
         }
     }
 
-    public static void Write(Utf8JsonWriter json, LutraNode node, Caller? caller, string? refusal, bool hasLab, int requestBytes)
+    /// <summary>Only a renewal that is due takes an entry of the log.</summary>
+    public static async Task RenewAsync(RestCall call)
     {
+        call.RequireNoQuery();
+        if (IsDueForRenewal(call))
+            await call.Api.Node.Host.Users.ChangeSessionAsync(TokenOf(call), ends: false, call.Aborted);
+        call.Reply(true, ConsoleJson.Default.Boolean);
+    }
+
+    /// <summary>Returns false for a signed token or that of an issuer, which cannot be revoked.</summary>
+    public static async Task SignOutAsync(RestCall call)
+    {
+        call.RequireNoQuery();
+        call.Reply(await call.Api.Node.Host.Users.ChangeSessionAsync(TokenOf(call), ends: true, call.Aborted), ConsoleJson.Default.Boolean);
+    }
+
+    public static void Write(Utf8JsonWriter json, RestCall call, Caller? caller, string? refusal, bool hasLab, bool isLocal)
+    {
+        var node = call.Api.Node;
         var auth = node.Auth;
         var roles = auth.IsEnabled && caller is { Name: not null } known ? auth.RolesOf(known) : [];
         var isRoot = !auth.IsEnabled || roles.Contains(AuthState.Root);
@@ -43,9 +63,21 @@ internal static class ConsoleCaller
         json.WriteString("node", node.Options.Label);
         json.WriteString("user", caller?.Name);
         json.WriteBoolean("is_root", isRoot);
+        json.WriteBoolean("renews", caller is not null && IsDueForRenewal(call));
+        json.WriteStartArray("roles");
+        foreach (var role in roles)
+            json.WriteStringValue(role);
+        json.WriteEndArray();
+        if (isRoot && auth.IsEnabled)
+        {
+            json.WriteString("disabling_refusal", call.Api.Authenticator.Demand?.RefusalOfDisabling);
+            json.WriteBoolean("restart_enables_auth", node.Options.Values.Has(OptionTable.InitialRootPassword));
+            json.WriteBoolean("console_needs_auth", !isLocal);
+        }
+
         json.WriteBoolean("has_lab", hasLab);
         json.WriteBoolean("has_editor", ConsoleFiles.HasEditor);
-        json.WriteNumber("request_bytes", requestBytes);
+        json.WriteNumber("request_bytes", call.Api.Options.RequestSizeBytesMax);
         json.WriteString("secret_name", SecretMask.NamePattern);
         json.WriteString("secret_content", SecretMask.ContentPattern);
         json.WriteString("measure_name", SecretMask.MeasurePattern);
@@ -66,6 +98,10 @@ internal static class ConsoleCaller
 
         json.WriteEndObject();
     }
+
+    private static string TokenOf(RestCall call) => RequestCredentials.WithoutBearer(call.Http.Request.Headers.Authorization.ToString());
+
+    private static bool IsDueForRenewal(RestCall call) => call.Api.Node.Lifecycle.Running?.Users.IsDueForRenewal(TokenOf(call)) ?? false;
 
     private static void Write(Utf8JsonWriter json, KeyRange range)
     {

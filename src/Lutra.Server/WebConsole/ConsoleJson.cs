@@ -19,6 +19,11 @@ namespace Lutra.Server.WebConsole;
 [JsonSerializable(typeof(MistakeView[]))]
 [JsonSerializable(typeof(ExportPiece))]
 [JsonSerializable(typeof(FilePiece))]
+[JsonSerializable(typeof(bool))]
+[JsonSerializable(typeof(KeyEntry[]))]
+[JsonSerializable(typeof(SearchPage))]
+[JsonSerializable(typeof(LockList))]
+[JsonSerializable(typeof(LeaseList))]
 internal sealed partial class ConsoleJson : JsonSerializerContext;
 
 internal sealed record DifferenceView(
@@ -36,6 +41,29 @@ internal sealed record ExportPiece(string Lines, long Keys, long LeftOut, byte[]
 
 /// <param name="Text">Null unless it is a settings file.</param>
 internal sealed record FilePiece(IReadOnlyList<ImportedKey> Keys, IReadOnlyList<string> Notes, string? Text = null);
+
+/// <param name="Preview">The beginning of the value.</param>
+/// <param name="Match">The part of the value that a search has found, with secrets masked.</param>
+internal sealed record KeyEntry(
+    ReadOnlyMemory<byte> Key, long Revision, long CreateRevision, long Lease, int Size, byte[] Preview, string? Match)
+{
+    private const int PreviewBytes = 160;
+
+    public static KeyEntry Of(KeyValue found, TextSearch? search = null) => new(
+        found.Key.ToArray(), found.ModRevision.Value, found.CreateRevision.Value, found.Lease, found.Value.Length,
+        found.Value[..Math.Min(PreviewBytes, found.Value.Length)].ToArray(), search?.Excerpt(found, masks: true));
+}
+
+/// <param name="Next">Where the next page begins; null at the end.</param>
+internal sealed record SearchPage(IReadOnlyList<KeyEntry> Entries, int Scanned, long ScannedBytes, byte[]? Next);
+
+/// <param name="Scanned">The number of keys with a lease, which is what the list has cost.</param>
+internal sealed record LockList(IReadOnlyList<KeyEntry> Entries, bool IsComplete, long Scanned);
+
+internal sealed record LeaseList(IReadOnlyList<LeaseView> Leases, int Total);
+
+/// <param name="Total">The number of its keys, including the <paramref name="Hidden"/> ones, which the caller may not read.</param>
+internal sealed record LeaseView(long Lease, long Ttl, long GrantedTtl, IReadOnlyList<byte[]> Keys, bool HasMore, long Total, long Hidden);
 
 internal sealed record SyntaxVerdict(string? Fault);
 

@@ -1,7 +1,5 @@
-using System.Buffers;
 using System.Text;
 using System.Text.Json;
-using Lutra.Abstractions;
 using Lutra.Protocol.Http;
 using Lutra.Protocol.Json;
 using Lutra.Server.Calls.Auth;
@@ -39,12 +37,16 @@ internal sealed class ConsoleRoutes
             RestRoute.Get("/", RequiredAccess.None, RedirectBrowserAsync),
             RestRoute.Get("/console", RequiredAccess.None, call => RedirectAsync(call, "console/")),
             RestRoute.Get("/console/me", RequiredAccess.None, SendCallerAsync),
+            RestRoute.Post("/console/renew", RequiredAccess.User, IfOpen(ConsoleCaller.RenewAsync)),
+            RestRoute.Post("/console/sign-out", RequiredAccess.User, IfOpen(ConsoleCaller.SignOutAsync)),
             RestRoute.Get("/console/cluster", RequiredAccess.User, IfOpen(reports.SendClusterAsync)) with { IsNodeStatus = true },
             RestRoute.Get("/console/tree", RequiredAccess.Keys, IfOpen(SendTreeAsync)),
             RestRoute.Get("/console/search", RequiredAccess.Keys, IfOpen(SendMatchesAsync)),
-            RestRoute.Get("/console/locks", RequiredAccess.Keys, IfOpen(SendLocksAsync)),
-            RestRoute.Get("/console/leased", RequiredAccess.Keys, IfOpen(SendLeasedAsync)),
-            RestRoute.Post("/console/entries", RequiredAccess.Keys, IfOpen(SendEntriesAsync)),
+            RestRoute.Post("/console/entries", RequiredAccess.Keys, IfOpen(KeySearch.RepeatAsync)),
+            RestRoute.Get("/console/page", RequiredAccess.Keys, IfOpen(ValuePage.SendAsync)),
+            RestRoute.Get("/console/locks", RequiredAccess.User, IfOpen(LeasePages.SendLocksAsync)),
+            RestRoute.Get("/console/leases", RequiredAccess.User, IfOpen(LeasePages.SendLeasesAsync)),
+            RestRoute.Get("/console/lease", RequiredAccess.User, IfOpen(LeasePages.SendLeaseAsync)),
             RestRoute.Post("/console/difference", RequiredAccess.User, IfOpen(ValueInspection.SendDifferenceAsync)),
             RestRoute.Post("/console/yaml", RequiredAccess.User, IfOpen(call => ValueInspection.SendSyntaxAsync(call, findYamlFault))),
             RestRoute.Post("/console/review", RequiredAccess.User, IfOpen(ValueInspection.ReviewImportAsync)),
@@ -52,7 +54,8 @@ internal sealed class ConsoleRoutes
             RestRoute.Post("/console/document-review", RequiredAccess.Keys, IfOpen(call => KeyTransfer.ReviewDocumentAsync(call, edits))),
             RestRoute.Get("/console/compare", RequiredAccess.Keys, IfOpen(KeyTransfer.CompareAsync)),
             RestRoute.Get("/console/copy", RequiredAccess.Keys, IfOpen(KeyTransfer.PreviewCopyAsync)),
-            RestRoute.Post("/console/copy", RequiredAccess.Keys, IfOpen(KeyTransfer.CopyAsync)),
+            RestRoute.Post("/console/copy", RequiredAccess.Keys, IfOpen(KeyTransfer.CopyAsync))
+                with { Honors = RouteHeaders.IdempotencyKey },
             RestRoute.Post("/console/settings", RequiredAccess.User, IfOpen(KeyTransfer.SendSettingsAsync)),
             RestRoute.Get("/console/export", RequiredAccess.Keys, IfOpen(FileTransfer.ExportAsync)),
             RestRoute.Post("/console/read", RequiredAccess.User, IfOpen(FileTransfer.ReadAsync)),
@@ -98,7 +101,7 @@ internal sealed class ConsoleRoutes
         var (caller, refusal) = await ConsoleCaller.OfAsync(call, node);
         call.Http.Response.ContentType = MediaTypes.Json;
         await using var json = new Utf8JsonWriter(call.Http.Response.BodyWriter, LutraJson.WriterOptions);
-        ConsoleCaller.Write(json, node, caller, refusal, hasLab, call.Api.Options.RequestSizeBytesMax);
+        ConsoleCaller.Write(json, call, caller, refusal, hasLab, access.IsLocal(call.Http.Connection));
     }
 
     private Func<RestCall, Task> IfOpen(Func<RestCall, Task> handle) => call =>
@@ -121,41 +124,8 @@ internal sealed class ConsoleRoutes
     private static Task SendMatchesAsync(RestCall call)
     {
         var query = call.ParseQuery([.. RangeParameters, "contains"]);
-        if (query.Text("contains") is not { Length: > 0 } wanted)
-            throw new RefusedException(Problem.Malformed("The query parameter 'contains' is missing: the text to search for."));
-        return SearchAsync(call, query, new TextSearch(wanted).Matches, needsValues: true);
+        return KeySearch.SendAsync(call, RangeOf(query), query.Bytes("from", "from_base64"), KeySearch.SearchOf(query), Limit(query));
     }
-
-    private static Task SendLocksAsync(RestCall call) => SearchAsync(
-        call, call.ParseQuery(RangeParameters), static key => key.Key.Span.LastIndexOf((byte)'/') > 0 && KeyClassifier.IsLockEntry(key));
-
-    private static Task SendLeasedAsync(RestCall call) =>
-        SearchAsync(call, call.ParseQuery(RangeParameters), static found => found.Lease != 0);
-
-    /// <summary>Reads the results of a search again, without repeating it.</summary>
-    private static async Task SendEntriesAsync(RestCall call)
-    {
-        call.RequireNoQuery();
-        var keys = await JsonBody.ReadAsync(call, static (body, _) => body, ConsoleJson.Default.Keys);
-        if (keys.Length > EntriesMax || keys.Any(key => key is not [_, ..]))
-            throw new RefusedException(Problem.Malformed($"Specify at most {EntriesMax} keys, none of them empty."));
-
-        // The response must not begin before the last key has turned out to be permitted.
-        var body = new ArrayBufferWriter<byte>();
-        await using (var json = new Utf8JsonWriter(body, LutraJson.WriterOptions))
-        {
-            json.WriteStartArray();
-            foreach (var key in keys)
-                await KeyTree.WriteKeyAsync(call, json, key);
-            json.WriteEndArray();
-        }
-
-        call.Http.Response.ContentType = MediaTypes.Json;
-        call.Http.Response.BodyWriter.Write(body.WrittenSpan);
-    }
-
-    private static Task SearchAsync(RestCall call, QueryParameters query, Predicate<KeyValue> isMatch, bool needsValues = false) =>
-        KeySearch.SendAsync(call, RangeOf(query), query.Bytes("from", "from_base64"), isMatch, needsValues, Limit(query));
 
     private static KeyRange RangeOf(QueryParameters query) => query.Bytes("prefix", "prefix_base64") is { } prefix
         ? KeyRange.Prefix(prefix)

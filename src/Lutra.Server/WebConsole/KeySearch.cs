@@ -1,53 +1,44 @@
-using System.Text.Json;
 using Lutra.Abstractions;
-using Lutra.Protocol.Http;
-using Lutra.Protocol.Json;
+using Lutra.Server.Calls.Errors;
+using Lutra.Server.Diffs;
 using Lutra.Server.Rest;
+using Lutra.Server.Rest.Requests;
 
 namespace Lutra.Server.WebConsole;
 
 /// <summary>
-/// Finds keys that match a condition. An answer looks at a limited number of keys and bytes, so that a search through
+/// Finds the keys that contain a text. An answer looks at a limited number of keys and bytes, so that a search through
 /// a large store never holds up the node, and says where the next one continues.
 /// </summary>
 internal static class KeySearch
 {
-    private const int PageKeys = 5000;
     private const int ScannedMax = 100_000;
     private const int ScannedBytesMax = 32 * 1024 * 1024;
+    private const int RepeatedKeysMax = 1000;
 
-    // Any value may be large, so pages of values begin small.
-    private const int FirstPageValues = 16;
-    private const int PageValues = 500;
+    // Any value may be large, so pages begin small.
+    private const int FirstPageKeys = 16;
 
     private static readonly ReadOptions Local = new(Consistency.Local);
 
     /// <param name="from">Where the previous answer ended; null: the beginning.</param>
-    /// <param name="needsValues">Whether the condition looks at values.</param>
-    public static async Task SendAsync(
-        RestCall call, KeyRange whole, byte[]? from, Predicate<KeyValue> isMatch, bool needsValues, int limit)
+    public static async Task SendAsync(RestCall call, KeyRange whole, byte[]? from, TextSearch search, int limit)
     {
         var next = from is null || from.AsSpan().SequenceCompareTo(whole.From.Span) < 0 ? whole.From.ToArray() : from;
-        var matches = new List<ReadOnlyMemory<byte>>();
+        var matches = new List<KeyEntry>();
         var scanned = 0;
         var scannedBytes = 0L;
-        var pager = new RangePager(call.Node, Local)
-        {
-            PageKeysMax = needsValues ? PageValues : PageKeys,
-            FirstPageKeys = needsValues ? FirstPageValues : null,
-            PinsRevision = false,
-        };
-        var rest = new RangeOperation(whole with { From = next }, ScannedMax, KeysOnly: !needsValues);
-        await foreach (var page in pager.PagesAsync(rest, call.Aborted))
+        var pager = new RangePager(call.Node, Local) { FirstPageKeys = FirstPageKeys, PinsRevision = false };
+        await foreach (var page in pager.PagesAsync(new RangeOperation(whole with { From = next }, ScannedMax), call.Aborted))
         {
             next = page.More ? RangePager.KeyAfter(page.KeyValues[^1].Key) : null;
             foreach (var found in page.KeyValues)
             {
                 scanned++;
                 scannedBytes += found.Value.Length;
-                if (!isMatch(found))
+                if (!search.Matches(found))
                     continue;
-                matches.Add(found.Key);
+                matches.Add(KeyEntry.Of(found, search));
                 if (matches.Count < limit)
                     continue;
                 next = RangePager.KeyAfter(found.Key);
@@ -58,17 +49,28 @@ internal static class KeySearch
                 break;
         }
 
-        call.Http.Response.ContentType = MediaTypes.Json;
-        await using var json = new Utf8JsonWriter(call.Http.Response.BodyWriter, LutraJson.WriterOptions);
-        json.WriteStartObject();
-        json.WriteNumber("scanned", scanned);
-        json.WriteNumber("scanned_bytes", scannedBytes);
-        if (next is not null)
-            json.WriteBase64String("next", next);
-        json.WriteStartArray("entries");
-        foreach (var key in matches)
-            await KeyTree.WriteKeyAsync(call, json, key);
-        json.WriteEndArray();
-        json.WriteEndObject();
+        await ConsoleReply.SendAsync(call, new SearchPage(matches, scanned, scannedBytes, next), ConsoleJson.Default.SearchPage);
     }
+
+    /// <summary>Repeats a search among the keys in the body, which were its results.</summary>
+    public static async Task RepeatAsync(RestCall call)
+    {
+        var search = SearchOf(call.ParseQuery(["contains"]));
+        var keys = await JsonBody.ReadAsync(call, static (body, _) => body, ConsoleJson.Default.Keys);
+        if (keys.Length > RepeatedKeysMax || keys.Any(key => key is not [_, ..]))
+            throw new RefusedException(Problem.Malformed($"Specify at most {RepeatedKeysMax} keys, none of them empty."));
+        var matches = new List<KeyEntry>();
+        foreach (var key in keys)
+        {
+            if (await KeyTree.ReadAsync(call, key) is { } found && search.Matches(found))
+                matches.Add(KeyEntry.Of(found, search));
+        }
+
+        call.Body?.Release();
+        await ConsoleReply.SendAsync(call, [.. matches], ConsoleJson.Default.KeyEntryArray);
+    }
+
+    public static TextSearch SearchOf(QueryParameters query) => query.Text("contains") is { Length: > 0 } wanted
+        ? new TextSearch(wanted)
+        : throw new RefusedException(Problem.Malformed("The query parameter 'contains' is missing: the text to search for."));
 }

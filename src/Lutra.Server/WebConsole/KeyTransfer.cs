@@ -46,6 +46,7 @@ internal static class KeyTransfer
         var query = call.ParseQuery([.. PairParameters, "moves", "only_missing", "revision", "overwrites", "allow"]);
         using var memory = await call.Client.ReserveRequestAsync(PlanBytes(call), call.Aborted);
         var plan = await CopyPlan.CreateAsync(call.Node, RequestOf(call, query), new Revision(query.Number("revision")), call.Aborted);
+        plan.WriteOptions = call.WriteOptions();
         Reply(call, await plan.TryApplyAsync(query.Flag("overwrites"), MistakeNames.Parse(query.Text("allow")), call.Aborted));
     }
 

@@ -9,8 +9,6 @@ namespace Lutra.Server.WebConsole;
 /// <summary>Sends a <see cref="KeyLevel"/> as the console shows it, from this node's own state.</summary>
 internal static class KeyTree
 {
-    private const int PreviewBytes = 160;
-
     private static readonly ReadOptions Local = new(Consistency.Local);
 
     /// <param name="prefixLength">The length of what all keys of the range begin with.</param>
@@ -38,31 +36,16 @@ internal static class KeyTree
         json.WriteEndObject();
     }
 
-    /// <summary>Writes a key with the beginning of its value.</summary>
-    public static async ValueTask WriteKeyAsync(RestCall call, Utf8JsonWriter json, ReadOnlyMemory<byte> key)
-    {
-        var read = await call.Node.RangeAsync(new RangeOperation(KeyRange.Single(key)), Local, call.Aborted);
-
-        // It was deleted since the keys were listed.
-        if (read.KeyValues.IsEmpty)
-            return;
-        var found = read.KeyValues[0];
-        json.WriteStartObject();
-        json.WriteBase64String("key", key.Span);
-        json.WriteNumber("revision", found.ModRevision.Value);
-        json.WriteNumber("create_revision", found.CreateRevision.Value);
-        json.WriteNumber("version", found.Version);
-        json.WriteNumber("lease", found.Lease);
-        json.WriteNumber("size", found.Value.Length);
-        json.WriteBase64String("preview", found.Value.Span[..Math.Min(PreviewBytes, found.Value.Length)]);
-        json.WriteEndObject();
-    }
+    /// <summary>Null if the key was deleted since it was listed.</summary>
+    public static async ValueTask<KeyValue?> ReadAsync(RestCall call, ReadOnlyMemory<byte> key) =>
+        (await call.Node.RangeAsync(new RangeOperation(KeyRange.Single(key)), Local, call.Aborted)).KeyValues.SingleOrDefault();
 
     private static async ValueTask WriteAsync(RestCall call, Utf8JsonWriter json, KeyLevel.Entry entry)
     {
         if (entry.Keys is not { } keys)
         {
-            await WriteKeyAsync(call, json, entry.Name);
+            if (await ReadAsync(call, entry.Name) is { } found)
+                JsonSerializer.Serialize(json, KeyEntry.Of(found), ConsoleJson.Default.KeyEntry);
             return;
         }
 

@@ -1,3 +1,4 @@
+using Lutra.Acceptance.Processes;
 using Microsoft.Playwright;
 
 namespace Lutra.Acceptance.Browser;
@@ -27,7 +28,16 @@ internal sealed class ConsolePage : IAsyncDisposable
 
     public IPage Page { get; }
 
-    public static async Task<ConsolePage> OpenAsync(Uri node, string part, string site = "console")
+    /// <summary>Imports a CA for a browser with this home directory, as its user would.</summary>
+    public static void Trust(string home, string caFile)
+    {
+        Tools.Require("certutil");
+        var store = $"sql:{Directory.CreateDirectory(Path.Combine(home, ".pki", "nssdb")).FullName}";
+        Assert.Equal((0, ""), Tool.Run("certutil", "-N", "--empty-password", "-d", store));
+        Assert.Equal((0, ""), Tool.Run("certutil", "-A", "-n", "lutra", "-t", "C,,", "-i", caFile, "-d", store));
+    }
+
+    public static async Task<ConsolePage> OpenAsync(Uri node, string part, string site = "console", string? home = null)
     {
         Tools.Require("chromium");
         Assertions.SetDefaultExpectTimeout(PatienceMillis);
@@ -35,6 +45,7 @@ internal sealed class ConsolePage : IAsyncDisposable
         var browser = await playwright.Chromium.LaunchAsync(new()
         {
             ExecutablePath = Tools.Find("chromium"),
+            Env = home is null ? null : [new("HOME", home), new("PATH", Environment.GetEnvironmentVariable("PATH") ?? "")],
             Args = [.. Quiet, "--no-proxy-server", $"--host-resolver-rules=MAP {MappedName} 127.0.0.1"],
         });
         var context = await browser.NewContextAsync();
@@ -61,6 +72,21 @@ internal sealed class ConsolePage : IAsyncDisposable
         foreach (var button in buttons)
             await Button(button).ClickAsync();
     }
+
+    public async Task SignInAsync(string user, string password)
+    {
+        await Field("User").FillAsync(user);
+        await Field("Password").FillAsync(password);
+        await ClickAsync("Sign in");
+        await Assertions.Expect(Button("Sign out")).ToBeVisibleAsync();
+    }
+
+    /// <summary>Lets the node execute the next request that matches, and loses its response.</summary>
+    public Task LoseResponseAsync(string pattern) => Page.RouteAsync(pattern, async route =>
+    {
+        await route.FetchAsync();
+        await route.AbortAsync();
+    }, new() { Times = 1 });
 
     public void HasNoComplaints() => Assert.Empty(complaints);
 

@@ -124,7 +124,7 @@ public sealed class ConsoleTests
         await console.Button($"Undo revision {deleted.Revision}").ClickAsync();
         await Expect(console.Text("Refuse 1 key that changed since")).ToBeVisibleAsync();
         await console.Button("Undo").ClickAsync();
-        await Expect(console.Text("Reverted 7 keys. Refused 1 key that changed since.")).ToBeVisibleAsync();
+        await Expect(console.Text("Reverted 7 keys. Refused 1 key that changed since: app/7.")).ToBeVisibleAsync();
         Assert.Equal(("old", "newer"), (await TextAsync(cluster, "app/0"), await TextAsync(cluster, "app/7")));
 
         await console.Field("Show").SelectOptionAsync("diff");
@@ -152,7 +152,8 @@ public sealed class ConsoleTests
         await Expect(console.Text("Restore 2 keys")).ToBeVisibleAsync();
         await cluster.Client.PutAsync("app/b", "theirs");
         await console.Button("Revert").ClickAsync();
-        await Expect(console.Text("Reverted 1 key. Refused 1 key that changed since. Left 1 key with a lease alone.")).ToBeVisibleAsync();
+        await Expect(console.Text("Reverted 1 key. Refused 1 key that changed since: app/b. Left 1 key with a lease alone: app/c."))
+            .ToBeVisibleAsync();
         Assert.Equal(["old", "theirs", ""], await cluster.Client.ListAsync("app/").Select(found => found.Text()).ToListAsync());
 
         await console.Field("Show").SelectOptionAsync("diff");
@@ -344,7 +345,7 @@ public sealed class ConsoleTests
                     get('console/compare?from=first/a&to=third/c'),
                     get('console/copy?from=third/c&to=first/c'),
                     change('POST', 'console/copy?from=first/a&to=first/b'),
-                    change('POST', 'console/entries', ['first/a', 'third/c'].map(key => btoa(key))),
+                    change('POST', 'console/entries?contains=a', ['first/a', 'third/c'].map(key => btoa(key))),
                     change('POST', 'console/import', [{ key: btoa('first/b'), value: '', revision: 0 }]),
                 ])).map(result => result.reason?.code);
             }
@@ -371,9 +372,10 @@ public sealed class ConsoleTests
         Assert.Contains("The console is not available at this address", await http.GetStringAsync("/console/"), StringComparison.Ordinal);
         foreach (var path in new[] { "/console/me", "/console/locks", "/console/cluster", "/console/tree", "/console/search?contains=a" })
             Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync(path)).StatusCode);
-        foreach (var name in (string[])["leased", "compare", "copy", "export"])
+        foreach (var name in (string[])["leases", "lease", "page", "compare", "copy", "export"])
             Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync($"/console/{name}")).StatusCode);
-        foreach (var name in "entries difference yaml review edit-review document-review copy settings read import".Split(' '))
+        const string Posts = "entries difference yaml review edit-review document-review copy settings read import renew sign-out";
+        foreach (var name in Posts.Split(' '))
             Assert.Equal(HttpStatusCode.Forbidden, (await http.PostAsync($"/console/{name}", null)).StatusCode);
     }
 

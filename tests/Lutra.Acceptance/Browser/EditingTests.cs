@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
@@ -88,12 +89,13 @@ public sealed class EditingTests : IAsyncLifetime
         await Expect(console.Page.Locator("dialog tbody tr")).ToHaveTextAsync(
             ["deletedDbPassword••••••••", "createdMail/Port25", """changedlimits{"max":1}<b>""", "deletedurl••••••••"]);
 
-        var theirs = await cluster.Client.PutAsync("shop/theirs", "new");
+        var theirs = await cluster.Client.PutAsync("shop/url", "theirs");
         await ClickAsync("Save");
         await Expect(console.Page.GetByText("nothing was saved")).ToBeVisibleAsync();
-        await ClickAsync("Cancel", "Review and save …", "Save anyway");
-        await Expect(console.Page.Locator("dialog")).ToContainTextAsync("deletedtheirsnew");
-        await ClickAsync("Overwrite theirs");
+        await ClickAsync("Cancel", "Review and save …");
+        await Expect(console.Page.Locator("dialog")).ToContainTextAsync("deletedurltheirs");
+        await console.Field("These keys").SelectOptionAsync("mine");
+        await ClickAsync("Next", "Save anyway", "Save");
         await Expect(console.Text("Saved.")).ToBeVisibleAsync();
         Assert.Equal("shop/Mail/Port=25 shop/limits=<b>", await StoredAsync());
         Assert.Equal(theirs.Revision.Next, (await cluster.Client.StatusAsync()).Revision);
@@ -188,9 +190,10 @@ public sealed class EditingTests : IAsyncLifetime
 
         await console.Link("Locks").ClickAsync();
         var rows = console.Page.Locator("tbody tr");
-        await Expect(rows).ToHaveTextAsync([$"deployholder<host>5{long.MaxValue}", "deploywaiter 1<host>61"]);
+        await Expect(rows).ToHaveTextAsync(
+            [new Regex($"^deployholder<host>.*s5{long.MaxValue}Free"), new Regex("^deploywaiter 1<host>61$")]);
         await cluster.Client.RevokeLeaseAsync(long.MaxValue);
-        await Expect(rows).ToHaveTextAsync(["deployholder<host>61"]);
+        await Expect(rows).ToHaveTextAsync([new Regex("^deployholder<host>.*s61Free")]);
         console.HasNoComplaints();
     }
 

@@ -16,7 +16,7 @@ public sealed class CiScriptTests : IDisposable
         [
             "strace", "curl", "zsh", "ip", "mkfs.ext4", "kill", "etcdctl", "etcd", "redis-server", "clang", "dpkg-deb", "systemd-analyze",
             "psql", "patroni", "node", "npm", "go", "chromium", "python3", "jq", "nginx", "haproxy", "gunicorn", "javac", "shellcheck",
-            "pgrep",
+            "pgrep", "certutil",
         ];
         foreach (var tool in installed)
             checkout.Fake($"bin/{tool}");

@@ -54,6 +54,13 @@ internal sealed class LeaseListing(NodeHost host, Caller caller, ClientAccount c
         return sink.Items.DrainToImmutable();
     }
 
+    /// <summary>Reads the keys of one lease, or of all, from this node's own state. It checks no permission.</summary>
+    public async ValueTask ScanAsync(long? lease, IKeySink sink, CancellationToken cancellationToken)
+    {
+        using var reader = NewReader();
+        await reader.ReadAllAsync(LeaseCursor.OfKeys(lease, check: null), sink, cancellationToken).ConfigureAwait(false);
+    }
+
     private void AuthorizeRead(KeyRange range) => Refusal.ThrowIf(host.Users.State.CheckRead(caller, range));
 
     private async ValueTask AuthorizeAllKeysAsync(CancellationToken cancellationToken)

@@ -50,7 +50,17 @@ internal static class UserRoutes
         var body = await JsonBody.ReadAsync(call, static (body, _) => body, LutraJson.Strict.PasswordBody);
         if (body.Password.Length == 0)
             throw new RefusedException(Problem.Malformed("The password is empty."));
-        await AuthRoutes.ChangeAsync(call, new SetPassword(PathNames.First(call), body.Password));
+
+        // As in etcd, the command would succeed and give the user no password.
+        var name = PathNames.First(call);
+        await call.Node.UpToDateAsync(call.Aborted);
+        if (call.Api.Node.Auth.Users.GetValueOrDefault(name) is { NoPassword: true })
+        {
+            throw new LutraException(
+                LutraError.AuthChangeRefused, $"User {name} was added without a password, and cannot get one. Delete it and add it again.");
+        }
+
+        await AuthRoutes.ChangeAsync(call, new SetPassword(name, body.Password));
     }
 
     private static Task ChangeAsync(RestCall call, AuthChange change)

@@ -16,6 +16,9 @@ export function addressOf(path, filters) {
   return query ? `#${path}?${query}` : `#${path}`;
 }
 
+/** @param {string} part */
+export const isKeyInLink = part => /^([\w-]{4})*([\w-]{2}(==)?|[\w-]{3}=?)?$/.test(part.replaceAll('+', '-'));
+
 /** @param {string} name */
 export const filterOf = name => parseAddress().filters.get(name) ?? '';
 

@@ -16,21 +16,39 @@ import { Connection } from './connection.js';
  * @property {BodyInit} [body]
  * @property {Record<string, string>} [headers]
  * @property {AbortSignal} [signal]
- * @property {number} [deadlineMillis]
+ * @property {number} [patienceMillis] How long the node may be silent.
+ * @property {string | null} [bearer] Another token than that of the session.
+ * @property {boolean} [isRepeatable] Whether the node can recognize a repeat of this write, and give it the first result.
+ * @property {(bytes: number) => void} [onProgress]
  * @property {boolean} [isRead] Whether it changes nothing, although its method is not GET.
  */
 
-const requestDeadlineMillis = 20_000;
-const statusDeadlineMillis = 5000;
+const patienceMillisDefault = 20_000;
+const statusPatienceMillis = 5000;
+
+// A response that takes longer is a transfer, behind which others may have to wait.
+const transferMillis = 1000;
+
+// A browser does not tell how far an upload has come, so it gets the time that a link of 16 kbit/s needs.
+const uploadBytesPerMilli = 2;
+
+// Later, an equal write is meant as a new one.
+const repeatMillis = 10 * 60_000;
 
 const root = new URL('..', import.meta.url);
 // A proxy may serve several clusters at one origin.
-const tokenName = `lutra-token${root.pathname.slice(0, -1)}`;
+export const tokenName = `lutra-token${root.pathname.slice(0, -1)}`;
 /** @type {(() => void)[]} */
 const listeners = [];
+/** @type {Set<() => void>} Each restarts the timeout of a request. */
+const timeouts = new Set();
+/** @type {{ request: string, key: string, time: number } | undefined} The last repeatable write, if its outcome is unknown. */
+let unconfirmed;
 
 /** An answer that is an error, with the text that the node gave. */
 export class Problem extends Error {
+  mayBeApplied = false;
+
   /**
    * @param {number} status
    * @param {{ detail?: string, title?: string, code?: string } | null} body
@@ -40,6 +58,11 @@ export class Problem extends Error {
     this.status = status;
     this.code = body?.code;
   }
+}
+
+/** A request without a whole answer. */
+export class NoAnswer extends Error {
+  mayBeApplied = false;
 }
 
 /** @type {(fault: unknown, ...codes: string[]) => boolean} */
@@ -60,7 +83,7 @@ export const token = {
 export const onSignedOut = listener => listeners.push(listener);
 
 export const connection = new Connection({
-  status: () => call('GET', 'status', { deadlineMillis: statusDeadlineMillis }),
+  status: () => call('GET', 'status', { patienceMillis: statusPatienceMillis }),
   async watch(query, signal, onMessage) {
     const { body } = await stream('GET', 'watch', { query, signal });
     await body?.pipeTo(new WritableStream({ write: onMessage }));
@@ -68,18 +91,17 @@ export const connection = new Connection({
 });
 
 /**
- * Begins a response that may take any time, such as a snapshot.
+ * Begins a response that may take any time.
  * @param {string} method
  * @param {string} path
  * @param {Request} request
  */
-export async function stream(method, path, { query = {}, json, body = JSON.stringify(json), headers = {}, signal } = {}) {
+async function stream(method, path, { query = {}, body, headers = {}, signal, bearer = token.get() }) {
   const url = new URL(path, root);
   for (const [name, value] of Object.entries(query)) {
     if (value !== undefined && value !== null)
       url.searchParams.set(name, String(value));
   }
-  const bearer = token.get();
   if (bearer)
     headers = { ...headers, Authorization: `Bearer ${bearer}` };
   if (typeof body === 'string')
@@ -96,25 +118,80 @@ export async function stream(method, path, { query = {}, json, body = JSON.strin
 }
 
 /**
- * Reads a whole response before its deadline.
+ * Reads a whole response, however long that takes while bytes arrive.
  * @param {string} method
  * @param {string} path
  * @param {Request} request
  */
-export async function send(method, path, request = {}) {
-  const isWrite = method !== 'GET' && !request.isRead && !request.query?.dry_run;
-  const deadline = AbortSignal.timeout(request.deadlineMillis ?? requestDeadlineMillis);
-  const signal = request.signal ? AbortSignal.any([request.signal, deadline]) : deadline;
+export async function receive(method, path, request = {}) {
+  const silence = new AbortController();
+  const patience = request.patienceMillis ?? patienceMillisDefault;
+  const uploadBytes = request.body instanceof Blob ? request.body.size : String(request.body ?? '').length;
+  let uploadedAt = Date.now() + uploadBytes / uploadBytesPerMilli;
+  let timer = 0;
+  const restart = () => {
+    clearTimeout(timer);
+    timer = setTimeout(() => silence.abort(), patience + Math.max(0, uploadedAt - Date.now()));
+  };
+  timeouts.add(restart);
+  restart();
   try {
-    const answer = await stream(method, path, { ...request, signal });
-    return { text: await answer.text(), headers: answer.headers };
+    const signal = request.signal ? AbortSignal.any([request.signal, silence.signal]) : silence.signal;
+    const { body, headers } = await stream(method, path, { ...request, signal });
+    uploadedAt = Date.now();
+    restart();
+    const parts = [];
+    let bytes = 0;
+    const reader = body?.getReader();
+    for (let part; (part = (await reader?.read())?.value);) {
+      parts.push(part);
+      bytes += part.length;
+      request.onProgress?.(bytes);
+      (Date.now() - uploadedAt > transferMillis ? timeouts : [restart]).forEach(each => each());
+    }
+    return { parts, headers };
   } catch (fault) {
     if (fault instanceof Problem || request.signal?.aborted)
       throw fault;
-    const reason = deadline.aborted ? 'The node did not respond in time.' : 'The request to this node failed.';
-    throw new Error(isWrite ? `${reason} The change may have been applied.` : reason, { cause: fault });
+    throw new NoAnswer(silence.signal.aborted ? 'The node did not respond in time.' : 'The request to this node failed.', { cause: fault });
+  } finally {
+    timeouts.delete(restart);
+    clearTimeout(timer);
   }
 }
+
+/**
+ * Returns the text of a response. The error of a write says whether it may have been applied.
+ * @param {string} method
+ * @param {string} path
+ * @param {Request} request
+ */
+export async function send(method, path, { json, body = JSON.stringify(json), ...request } = {}) {
+  const isWrite = method !== 'GET' && !request.isRead && !request.query?.dry_run;
+  const write = request.isRepeatable ? identify(JSON.stringify([method, path, request.query, request.headers, body])) : undefined;
+  try {
+    const { parts, headers } = await receive(method, path, {
+      ...request, body, headers: write ? { ...request.headers, 'Idempotency-Key': write.key } : request.headers,
+    });
+    unconfirmed = write ? undefined : unconfirmed;
+    const decoder = new TextDecoder();
+    return { text: parts.map(part => decoder.decode(part, { stream: true })).join(''), headers };
+  } catch (fault) {
+    if (isWrite && (fault instanceof NoAnswer || (fault instanceof Problem && [500, 502, 504].includes(fault.status)))) {
+      fault.mayBeApplied = true;
+      fault.message += ' The change may have been applied.';
+      unconfirmed = write ?? unconfirmed;
+    }
+    throw fault;
+  }
+}
+
+/**
+ * Gives a write its idempotency key. Even the first attempt needs one, because a browser repeats a request whose connection breaks.
+ * @param {string} request
+ */
+const identify = request => unconfirmed?.request === request && Date.now() - unconfirmed.time < repeatMillis
+  ? unconfirmed : { request, key: crypto.getRandomValues(new Uint32Array(4)).join('-'), time: Date.now() };
 
 /**
  * Returns the JSON of a response. Lease ids have more digits than a number of JavaScript, so they become texts. The pattern cannot match
@@ -134,3 +211,6 @@ export const get = (path, query, signal) => call('GET', path, { query, signal })
 
 /** @type {(method: string, path: string, json?: unknown, query?: Query) => Promise<any>} */
 export const change = (method, path, json, query) => call(method, path, { json, query });
+
+/** @type {(json: unknown) => Promise<any>} A transaction that returns no values, which the node could not keep for a repeat. */
+export const transact = json => call('POST', 'txn', { json, isRepeatable: true });

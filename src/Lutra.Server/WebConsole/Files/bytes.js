@@ -62,7 +62,8 @@ export function show(bytes) {
   if (text === null) {
     return Array.from(bytes, byte => byte >= 0x20 && byte < 0x7f && byte !== 0x5c ? String.fromCharCode(byte) : `\\x${byte.toString(16).padStart(2, '0')}`).join('');
   }
-  return text.replace(hidden, letter => {
+  const edges = spaces => '␣'.repeat(spaces.length);
+  return text.replace(/^ +|(?<! ) +$/g, edges).replace(hidden, letter => {
     const code = letter.codePointAt(0);
     return letter === '\n' ? '↵' : `⟨U+${code.toString(16).toUpperCase().padStart(4, '0')}⟩`;
   });

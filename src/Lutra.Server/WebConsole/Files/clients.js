@@ -78,7 +78,7 @@ export class ClientsPage {
 
 function renderClient(client, totalCost) {
   const kinds = client.kinds.filter((kind, rank) => rank === 0 || kind.cost >= client.cost * kindShareMin);
-  return h('tr', {},
+  return h('tr', { 'data-key': `${client.address} ${client.user}` },
     h('th', { scope: 'row' }, client.user === undefined ? h('span', { class: 'soft' }, 'none') : h('bdi', {}, client.user)),
     h('td', {}, client.address),
     columns.map(([name, , format]) => h('td', { class: 'number' }, format(client[name], totalCost))),

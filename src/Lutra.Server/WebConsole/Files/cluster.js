@@ -1,10 +1,10 @@
 // The cluster at a glance: who leads, what is wrong, how much is going on, and the members.
 
-import { call, stream } from './api.js';
+import { call, NoAnswer, receive } from './api.js';
 import { chart } from './chart.js';
-import { attempt, download, h, tell, update } from './dom.js';
+import { download, h, tell, update, withProgress } from './dom.js';
 import { count, counted, duration, milliseconds, nameOf, rate, size } from './format.js';
-import { addMember, handOver, promoteMember, removeMember, replaceMember } from './members.js';
+import { addMember, changeMember } from './members.js';
 
 const refreshMillis = 2000;
 
@@ -29,7 +29,7 @@ export class ClusterPage {
   async follow() {
     if (!document.hidden) {
       try {
-        this.cluster = await call('GET', 'console/cluster', { signal: this.ended.signal, deadlineMillis: patienceMillis });
+        this.cluster = await call('GET', 'console/cluster', { signal: this.ended.signal, patienceMillis });
         this.fault = null;
       } catch (fault) {
         this.fault = fault;
@@ -44,9 +44,11 @@ export class ClusterPage {
   render() {
     const { cluster, fault } = this;
     if (fault) {
+      const headline = fault instanceof NoAnswer || !fault.code ? 'This node is unreachable' : 'This node cannot report on its cluster';
       const others = (cluster?.members ?? []).filter(member => member.id !== cluster.asked && !member.is_silent);
       update(this.place,
-        h('section', { class: 'headline problem', 'data-key': 'fault' }, h('h1', {}, 'This node is unreachable'), h('p', {}, fault.message, ' Retrying automatically.')),
+        h('section', { class: 'headline problem', 'data-key': 'fault' }, h('h1', {}, headline),
+          h('p', {}, fault.message, ' Retrying automatically.')),
         others.length > 0 && h('section', { 'data-key': 'others' }, h('h2', {}, 'Consoles of the other nodes'),
           h('ul', {}, others.map(member => h('li', {}, h('a', { href: `${location.protocol}//${member.client_address}/console/` }, `Node ${nameOf(member)}`))))));
       return;
@@ -101,25 +103,17 @@ export class ClusterPage {
       cell(cpu === undefined || cpu === null ? null : `${Math.round(cpu * 100 / report.processors)} %`),
       cell(report && duration(report.up_seconds)),
       h('td', {}, report?.version ?? '–'),
-      this.caller.is_root && h('td', { class: 'actions' }, this.renderActions(member)));
-  }
-
-  renderActions(member) {
-    const isLeader = member.report?.role === 'leader';
-    return h('details', { class: 'menu', 'data-key': `${isLeader}${member.is_learner}` },
-      h('summary', { 'aria-label': `Change node ${nameOf(member)}` }, 'Change'),
-      h('div', {},
-        !isLeader && !member.is_learner && !member.is_silent && h('button', { onclick: () => handOver(member) }, 'Make it the leader'),
-        member.is_learner && h('button', { onclick: () => promoteMember(member) }, 'Make it a voter'),
-        h('button', { onclick: () => replaceMember(member) }, 'Replace it …'),
-        h('button', { class: 'danger', onclick: () => removeMember(member, this.cluster) }, 'Remove it …')));
+      this.caller.is_root && h('td', { class: 'actions' }, h('button', {
+        'aria-label': `Change node ${nameOf(member)}`, onclick: () => changeMember(member, this.cluster),
+      }, 'Change')));
   }
 
   renderStore(cluster) {
     const { node } = cluster;
     const fact = (name, value) => h('div', {}, h('dt', {}, name), h('dd', {}, value));
     return h('section', { 'data-key': 'store' },
-      h('div', { class: 'title' }, h('h2', {}, 'Store'), this.caller.is_root && h('button', { onclick: event => downloadSnapshot(event.target) }, 'Download a snapshot')),
+      h('div', { class: 'title' }, h('h2', {}, 'Store'),
+        this.caller.is_root && h('button', { onclick: downloadSnapshot }, 'Download a snapshot')),
       h('dl', { class: 'facts' },
         fact('Log', node.log_bytes === undefined ? '–' : size(node.log_bytes)),
         fact('Revision', count(node.revision)),
@@ -154,13 +148,11 @@ function join(reports, name, merge) {
   return [...slots.keys()].sort((a, b) => a - b).map(slot => [slot * sampleMillis, slots.get(slot).length > 0 ? merge(slots.get(slot)) : null]);
 }
 
-async function downloadSnapshot(button) {
-  button.disabled = true;
-  await attempt(async () => {
-    const answer = await stream('GET', 'snapshot');
-    const name = /filename="([^"]+)"/.exec(answer.headers.get('Content-Disposition') ?? '')?.[1] ?? 'lutra.snapshot';
-    download(name, await answer.blob());
-    tell(`${name} was downloaded. "lutra snapshot inspect" checks it, "lutra snapshot restore" restores it.`);
-  });
-  button.disabled = false;
-}
+const downloadSnapshot = () => withProgress(async report => {
+  report('Downloading a snapshot …');
+  const onProgress = bytes => report(`Downloading a snapshot: ${size(bytes)} …`);
+  const { parts, headers } = await receive('GET', 'snapshot', { onProgress });
+  const name = /filename="([^"]+)"/.exec(headers.get('Content-Disposition') ?? '')?.[1] ?? 'lutra.snapshot';
+  download(name, new Blob(parts));
+  tell(`${name} was downloaded. "lutra snapshot inspect" checks it, "lutra snapshot restore" restores it.`);
+});

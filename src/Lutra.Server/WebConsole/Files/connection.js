@@ -9,7 +9,7 @@ import { messageOf } from './format.js';
  * @import { Query } from './api.js'
  *
  * @typedef {object} Transport
- * @property {() => Promise<{ revision: number, leader_id: unknown }>} status
+ * @property {() => Promise<{ revision: number, compact_revision: number, leader_id: unknown }>} status
  * @property {(keys: Query, signal: AbortSignal, onMessage: () => void) => Promise<void>} watch
  *
  * @typedef {object} View
@@ -31,6 +31,8 @@ const restMillisMax = 10_000;
 const restFactor = 3;
 
 export class Connection {
+  /** The revision up to which the history was compacted at the last status. */
+  compacted = 0;
   /** @type {Set<Follower>} */
   #followers = new Set();
   /** @type {number | undefined} The revision of the last status. Undefined after a failure, so that all views then read again. */
@@ -108,11 +110,13 @@ export class Connection {
       return;
     this.#isChecking = true;
     try {
-      const { revision, leader_id: leader } = await this.#transport.status();
+      const { revision, compact_revision: compacted, leader_id: leader } = await this.#transport.status();
       if (leader === null)
         throw new Error('This node has no leader.');
+      const hasChanged = revision !== this.#revision || compacted !== this.compacted;
+      this.compacted = compacted;
       for (const follower of this.#followers) {
-        follower.isStale ||= revision !== this.#revision || Boolean(follower.isTimed || follower.fault);
+        follower.isStale ||= hasChanged || Boolean(follower.isTimed || follower.fault);
         this.#read(follower);
         this.#watch(follower);
       }

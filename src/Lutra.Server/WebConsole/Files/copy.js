@@ -2,7 +2,7 @@
 
 import { mayWriteAll, mayWriteKey } from './access.js';
 import { dataAddress } from './address.js';
-import { call, change, get, isProblem } from './api.js';
+import { call, get, isProblem } from './api.js';
 import { decode, encode, fromBase64, show, toUrl } from './bytes.js';
 import { renderChanges, renderDifference } from './difference.js';
 import { actionButton, ask, h, tell } from './dom.js';
@@ -19,7 +19,7 @@ import { concealed, isSecretName } from './secrets.js';
  * @typedef {{ revision: number, source_keys: number, unchanged: number, notes: string[], mistakes: Mistake[], writes: ChangeList }} Plan
  */
 
-const compareDeadlineMillis = 120_000;
+const comparePatienceMillis = 120_000;
 const undoOfferMillis = 15_000;
 
 /**
@@ -62,6 +62,7 @@ async function askForOther(verb, label, from, isFolder, prepare, content) {
     content,
     fields: [{ name: 'other', label, required: true, value: name }],
     button: 'Next',
+    isStoppable: true,
     action: async ({ other }) => {
       next = await prepare({ from, to: encode(completeName(name, other, isFolder)), isFolder });
     },
@@ -119,7 +120,7 @@ async function previewCopy(verb, pair, onlyMissing) {
     action: async () => {
       await requireAllowed(mistakes);
       const choices = { revision, overwrites: overwrites.checked, allow: kindsOf(mistakes) };
-      const done = await change('POST', 'console/copy', undefined, { ...query, ...choices }).catch(fault => {
+      const done = await call('POST', 'console/copy', { query: { ...query, ...choices }, isRepeatable: true }).catch(fault => {
         throw isProblem(fault, 'compare_failed') ? new Error(`${fault.message} Nothing was written. Cancel and try again.`) : fault;
       }).catch(withAdvice);
       location.hash = pair.isFolder ? dataAddress(toUrl(pair.to), 'folder') : dataAddress(toUrl(pair.to));
@@ -153,7 +154,7 @@ async function undoCopy(revision, names, isFolder) {
 /** @param {Pair} pair */
 async function compare(pair) {
   /** @type {ChangeList} */
-  const list = await call('GET', 'console/compare', { query: queryOf(pair), deadlineMillis: compareDeadlineMillis });
+  const list = await call('GET', 'console/compare', { query: queryOf(pair), patienceMillis: comparePatienceMillis });
   const [from, to] = [pair.from, pair.to].map(show);
   if (!pair.isFolder && list.deleted > 0)
     throw new Error(`${to} does not exist.`);

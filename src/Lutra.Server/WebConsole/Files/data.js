@@ -76,8 +76,7 @@ export class DataPage {
 
   /** @param {string[]} parts A key, or a prefix and "folder". */
   show(parts) {
-    const isValid = /^([\w-]{4})*([\w-]{2}(==)?|[\w-]{3}=?)?$/.test(parts[0]?.replaceAll('+', '-') ?? '');
-    this.#name = fromBase64(isValid ? parts[0] ?? '' : '');
+    this.#name = fromBase64(parts[0] ?? '');
     this.#path = parts.join('/');
     this.#selected?.close();
     this.#selected = undefined;
@@ -91,7 +90,7 @@ export class DataPage {
         this.pane.focus();
     } else {
       const hint = 'Select a key, or open a folder to see its keys as one document.';
-      fill(this.pane, h('p', { class: 'empty' }, !isValid && 'This link is damaged. ', hint));
+      fill(this.pane, h('p', { class: 'empty' }, hint));
     }
     // A large search does not find new keys by itself, such as one that the user has just renamed.
     const isUnlisted = this.#selected && !this.list.querySelector(`[data-key="${CSS.escape(this.#path)}"]`);

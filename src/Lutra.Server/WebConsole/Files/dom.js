@@ -1,9 +1,12 @@
 // Builds and updates elements. Text always becomes text nodes, never markup.
 
+import { whenSteady } from './aim.js';
+
 const svgNames = new Set(['svg', 'path', 'line', 'circle', 'rect', 'g', 'text']);
 
 /**
- * Creates an element. Attributes that start with "on" are listeners; null, undefined and false leave an attribute out.
+ * Creates an element. Attributes that start with "on" are listeners; null, undefined and false leave an attribute out. A button ignores
+ * clicks while its action runs, and says what went wrong with it.
  * @template {string} Name
  * @param {Name} name
  * @param {Record<string, unknown>} [attributes]
@@ -16,7 +19,7 @@ export function h(name, attributes, ...children) {
     if (value === undefined || value === null || value === false)
       continue;
     if (key.startsWith('on'))
-      setHandler(element, key, value);
+      setHandler(element, key, name === 'button' && key === 'onclick' ? oneAtATime(value) : value);
     else if (key === 'value')
       element.value = value;
     else
@@ -31,20 +34,53 @@ function setHandler(element, name, action) {
   (element.handlers ??= new Set()).add(name);
 }
 
-/** Makes the children of an element equal to the given ones. Those that are alike stay, with their focus, and get the new listeners. */
+const oneAtATime = action => async event => {
+  const button = event.currentTarget;
+  if (button.ariaBusy)
+    return;
+  button.ariaBusy = 'true';
+  await attempt(() => action(event));
+  button.ariaBusy = null;
+};
+
+const keyOf = node => node?.dataset?.key;
+const isAlike = (have, want) => have?.nodeName === want.nodeName && keyOf(have) === keyOf(want);
+
+/**
+ * Makes the children of an element equal to the given ones. Those that are alike stay, with their focus, and get the new listeners. A row
+ * needs a `data-key`, so that it never turns into another.
+ */
 export function update(parent, ...children) {
   const wanted = nodes(children);
-  wanted.forEach((want, at) => {
-    const have = parent.childNodes[at];
-    if (!have)
-      parent.append(want);
-    else if (have.nodeName !== want.nodeName || have.dataset?.key !== want.dataset?.key)
-      have.replaceWith(want);
+  const moves = wanted.length !== parent.childNodes.length || wanted.some((want, at) => !isAlike(parent.childNodes[at], want));
+  whenSteady(parent, () => arrange(parent, wanted), moves);
+}
+
+function arrange(parent, wanted) {
+  const wantedKeys = new Set(wanted.map(keyOf));
+  [...parent.children].filter(have => keyOf(have) !== undefined && !wantedKeys.has(keyOf(have))).forEach(have => have.remove());
+  const keyed = new Map([...parent.children].map(have => [keyOf(have), have]));
+  let next = parent.firstChild;
+  for (const want of wanted) {
+    const have = keyOf(want) === undefined ? next : keyed.get(keyOf(want));
+    keyed.delete(keyOf(want));
+    const kept = isAlike(have, want) ? have : want;
+    if (kept === next)
+      next = next.nextSibling;
     else
-      sync(have, want);
-  });
-  while (parent.childNodes.length > wanted.length)
-    parent.lastChild.remove();
+      parent.insertBefore(kept, next);
+    if (kept !== want) {
+      sync(kept, want);
+    } else if (have && have === next && keyOf(have) === undefined) {
+      next = next.nextSibling;
+      have.remove();
+    }
+  }
+  while (next) {
+    const rest = next;
+    next = next.nextSibling;
+    rest.remove();
+  }
 }
 
 /** Replaces the children of an element with the given ones, which may be nested or left out as in `h`. */
@@ -57,7 +93,7 @@ function sync(have, want) {
     return;
   }
   for (const { name } of [...have.attributes]) {
-    if (!want.hasAttribute(name) && name !== 'open')
+    if (!want.hasAttribute(name) && name !== 'open' && name !== 'aria-busy')
       have.removeAttribute(name);
   }
   for (const { name, value } of want.attributes) {
@@ -96,7 +132,8 @@ export async function withProgress(work) {
   try {
     return await work(text => {
       message.textContent = text;
-      document.getElementById('messages').append(message);
+      if (!message.isConnected)
+        document.getElementById('messages').append(message);
     });
   } finally {
     message.remove();
@@ -115,19 +152,8 @@ export async function attempt(action) {
   }
 }
 
-/**
- * A button that says what went wrong with its action, and ignores clicks while that runs.
- * @type {(label: string, action: () => unknown, kind?: string) => HTMLButtonElement}
- */
-export function actionButton(label, action, kind) {
-  return h('button', { type: 'button', class: kind, onclick: async ({ currentTarget: button }) => {
-    if (button.ariaBusy)
-      return;
-    button.ariaBusy = 'true';
-    await attempt(action);
-    button.ariaBusy = null;
-  } }, label);
-}
+/** @type {(label: string, action: () => unknown, kind?: string) => HTMLButtonElement} */
+export const actionButton = (label, action, kind) => h('button', { type: 'button', class: kind, onclick: () => action() }, label);
 
 /**
  * @typedef {object} Question
@@ -138,6 +164,7 @@ export function actionButton(label, action, kind) {
  * @property {string} [button] Without it, the dialog only informs.
  * @property {string} [cancel]
  * @property {boolean} [isDangerous]
+ * @property {boolean} [isStoppable] Whether closing the dialog stops its action. Otherwise it cannot be closed while that runs.
  * @property {(values: Record<string, string>) => unknown} [action] The dialog stays open, with the reason, until it succeeds.
  */
 
@@ -146,7 +173,7 @@ export function actionButton(label, action, kind) {
  * @param {Question} question
  * @returns {Promise<boolean>}
  */
-export function ask({ title, text, content, fields = [], button, cancel = 'Cancel', isDangerous, action = () => {} }) {
+export function ask({ title, text, content, fields = [], button, cancel = 'Cancel', isDangerous, isStoppable, action = () => {} }) {
   return new Promise(resolve => {
     const fault = h('p', { class: 'fault', role: 'alert' });
     const inputs = fields.map(field => {
@@ -160,30 +187,38 @@ export function ask({ title, text, content, fields = [], button, cancel = 'Cance
       return h('p', {}, h('label', { for: id }, field.label), input, field.hint && h('small', { id: `${id}-hint` }, field.hint));
     });
     const submit = h('button', { class: isDangerous ? 'danger' : 'primary' }, button);
+    const back = h('button', { type: 'button', onclick: () => dialog.close() }, cancel);
+    let mayBeDone = false;
     const form = h('form', {
       onsubmit: async event => {
         event.preventDefault();
-        submit.disabled = true;
-        fault.textContent = '';
+        if (submit.disabled)
+          return;
+        [submit.disabled, back.disabled, fault.textContent] = [true, !isStoppable, ''];
         try {
           await action(Object.fromEntries(fields.map(field => [field.name, form.elements[field.name].value])));
           dialog.close('done');
         } catch (problem) {
-          fault.textContent = problem.message;
+          // A repeat is often refused because the first attempt has succeeded.
+          fault.textContent = mayBeDone && !problem.mayBeApplied
+            ? `The earlier attempt may have been applied, so check the result. This one failed: ${problem.message}` : problem.message;
+          mayBeDone ||= problem.mayBeApplied;
           if (!dialog.open)
-            tell(problem.message, 'failed');
+            tell(fault.textContent, 'failed');
         }
-        submit.disabled = false;
+        [submit.disabled, back.disabled] = [false, false];
       },
     },
-    h('h2', { id: 'dialog-title' }, title), [text].flat().map(line => h('p', {}, line)), content, inputs, fault,
-    h('div', { class: 'buttons' }, h('button', { type: 'button', onclick: () => dialog.close() }, cancel), button && submit));
+    h('h2', { id: 'dialog-title' }, title), [text].flat().filter(Boolean).map(line => h('p', {}, line)), content, inputs, fault,
+    h('div', { class: 'buttons' }, back, button && submit));
     const dialog = h('dialog', {
       'aria-labelledby': 'dialog-title',
       oninput: event => event.target.matches('select, [type=checkbox]') || dialog.classList.add('edited'),
       oncancel: event => {
         const warning = 'Press Escape again to discard what you entered.';
-        if (dialog.matches('.edited') && fault.textContent !== warning) {
+        if (back.disabled) {
+          event.preventDefault();
+        } else if (dialog.matches('.edited') && fault.textContent !== warning) {
           event.preventDefault();
           fault.textContent = warning;
         }
@@ -197,6 +232,15 @@ export function ask({ title, text, content, fields = [], button, cancel = 'Cance
     dialog.showModal();
   });
 }
+
+/**
+ * A table in a region that scrolls sideways.
+ * @type {(label: string, headings: string[], rows: unknown) => HTMLElement} An empty heading is that of the buttons.
+ */
+export const table = (label, headings, rows) => h('div', { class: 'wide', tabindex: 0, role: 'region', 'aria-label': label },
+  h('table', { class: 'stacked' },
+    h('thead', {}, h('tr', {}, headings.map(name => h('th', { scope: 'col' }, name || h('span', { class: 'unseen' }, 'Actions'))))),
+    h('tbody', {}, rows)));
 
 /** Whether an editor's content may be dropped. Asks if it has changes. */
 export const confirmDiscard = async isChanged => !isChanged || await ask({
@@ -227,8 +271,8 @@ export function download(name, content) {
 
 /** Copies a text, and says so. */
 export function copyButton(text, label = 'Copy') {
-  return h('button', { type: 'button', class: 'quiet', onclick: () => attempt(async () => {
+  return h('button', { type: 'button', class: 'quiet', onclick: async () => {
     await navigator.clipboard.writeText(text);
     tell('Copied.');
-  }) }, label);
+  } }, label);
 }

@@ -1,6 +1,6 @@
 // The pieces in which the node reads a file, and the writes that import it.
 
-import { areEqual, encode, headOf, show, startsWith, toBase64 } from './bytes.js';
+import { areEqual, decode, encode, headOf, show, startsWith, toBase64 } from './bytes.js';
 
 /**
  * @import { Bytes } from './bytes.js'
@@ -52,11 +52,26 @@ export function parseExportedDocument(prefix, text) {
   return visit(JSON.parse(text), []);
 }
 
+/** @param {string} folder */
+export const exportName = folder => folder.split('/').filter(Boolean).join('-') || 'keys';
+
 /**
- * The deepest folder that contains all keys.
+ * The folder that a file was probably exported from: the one after which it is named, or else one as deep as the target. It may be above
+ * the deepest folder that contains all keys.
  * @param {Pair[]} pairs
+ * @param {string} fileName
+ * @param {string} target
  */
-export function commonFolder(pairs) {
+export function sourceFolder(pairs, fileName, target) {
+  const names = (decode(commonFolder(pairs)) ?? '').split('/');
+  const folders = names.map((_, depth) => names.slice(0, depth).map(name => `${name}/`).join(''));
+  const stem = fileName.replace(/( ?\(\d+\))?\.\w+$/, '');
+  const depth = Math.max(1, target.split('/').length - 1);
+  return folders.findLast(folder => folder && exportName(folder) === stem) ?? folders[Math.min(depth, folders.length - 1)];
+}
+
+/** @param {Pair[]} pairs */
+function commonFolder(pairs) {
   let common = pairs[0].key;
   for (const { key } of pairs) {
     while (!startsWith(key, common))

@@ -2,28 +2,32 @@
 
 import { mayWriteAll, mayWriteSome } from './access.js';
 import { dataAddress } from './address.js';
-import { call, change, connection, get, isProblem, send } from './api.js';
+import { connection, get, isProblem, transact } from './api.js';
 import { decode, show, toBase64, toUrl } from './bytes.js';
 import { copyButtons } from './copy.js';
-import { describeChanges, renderChanges } from './difference.js';
 import { actionButton, ask, confirmDiscard, fileButton, fill, h, tell, update } from './dom.js';
+import { Draft, readDocument } from './draft.js';
 import { createField, selectLineOf, setText } from './field.js';
-import { counted, messageOf } from './format.js';
+import { count, counted, messageOf } from './format.js';
+import { warnOfLocks } from './locks.js';
 import { undo } from './revert.js';
-import { confirmMistakes, kindsOf, planDocument, tagOf } from './review.js';
 import { maskDocument } from './secrets.js';
-import { exportFolder, importFile } from './transfer.js';
+import { documentKeysMax, exportFolder, importFile } from './transfer.js';
 
 /** @import { Bytes } from './bytes.js' */
 
 /** @param {Bytes} prefix */
 export const isDocumentPrefix = prefix => /[/:]$/.test(decode(prefix) ?? '');
 
+/** @type {(node: object | string) => number} */
+const keysIn = node => typeof node === 'string' ? 1 : Object.values(node).reduce((sum, child) => sum + keysIn(child), 0);
+
 export class FolderPane {
   #ended = new AbortController();
   /** @type {{ text: string, tag: string } | undefined} What was put into the field; undefined if the folder cannot be a document. */
   #base;
   #isMasked = false;
+  #isTooLarge = false;
   #isRevealed = false;
   #isReviewing = false;
   /** The number of the latest read; the responses to earlier ones are dropped. */
@@ -43,8 +47,6 @@ export class FolderPane {
     this.prefix = prefix;
     this.mayWrite = mayWriteSome(caller, prefix);
     this.name = decode(prefix) ?? '';
-    // A proxy may merge the slashes of a path, and so name another folder.
-    this.path = `config/?prefix=${encodeURIComponent(this.name)}`;
     this.range = { prefix_base64: toUrl(prefix) };
     // Each key keeps to one line, or a single long value would fill the pane.
     this.field = createField({ label: 'The folder as JSON', wraps: false, onInput: () => {} });
@@ -85,17 +87,19 @@ export class FolderPane {
     if (keys.length > 0 || count !== this.#seen.count || revision < this.#seen.revision)
       await this.#read();
     this.#seen = { revision, count };
+    this.#render();
   }
 
   async #read() {
     const read = ++this.#reads;
     try {
-      const { text, headers } = await send('GET', this.path, { signal: this.#ended.signal });
+      const { text, tag } = await readDocument(this.name, this.#ended.signal);
       if (read !== this.#reads)
         return;
       if (!this.isChanged)
-        this.#take(text.replaceAll('\r\n', '\n'), tagOf(headers));
-      update(this.notice, tagOf(headers) !== this.#base?.tag && 'This folder has changed since you began to edit it. Your draft is kept.');
+        this.#take(text, tag);
+      update(this.notice, tag !== this.#base?.tag && 'This folder has changed since you began to edit it. A save makes only your changes.',
+        this.#isTooLarge && this.mayWrite && `A folder of more than ${count(documentKeysMax)} keys cannot be edited as a whole.`);
     } catch (fault) {
       if (!isProblem(fault, 'too_large', 'invalid_argument'))
         throw fault;
@@ -115,12 +119,13 @@ export class FolderPane {
     this.#isMasked = masked !== null;
     this.#base = { text: masked ?? text, tag };
     this.fault.textContent = '';
-    this.field.configure('json', this.#isMasked || !this.mayWrite);
+    this.#isTooLarge = keysIn(JSON.parse(text)) > documentKeysMax;
+    this.field.configure('json', this.#isMasked || this.#isTooLarge || !this.mayWrite);
     setText(this.field, this.#base.text);
   }
 
   #render() {
-    const { mayWrite } = this;
+    const mayWrite = this.mayWrite && !this.#isTooLarge;
     const written = this.#written;
     this.value.hidden = !this.#base;
     update(this.state, this.#base && (this.#isMasked ? 'Secrets are hidden' : 'Each value is a key'));
@@ -131,7 +136,7 @@ export class FolderPane {
       }, 'primary'),
       this.#base && !this.#isMasked && mayWrite
         && [actionButton('Review and save …', () => this.save(), 'primary'), actionButton('Discard changes', () => this.#discard())],
-      written && actionButton('Undo the last change …', async () => {
+      written && written > connection.compacted && actionButton('Undo the last change …', async () => {
         if (await this.#discard() && await undo(written, this.range))
           await this.#showWritten(undefined);
       }),
@@ -148,13 +153,13 @@ export class FolderPane {
   }
 
   /**
-   * Shows the folder after a write of the user.
+   * Shows the folder after a write of the user. If that fails, the write has not, and the next refresh reads again.
    * @param {number | undefined} revision
    */
   #showWritten(revision) {
     this.#written = revision;
     connection.check();
-    return this.#read();
+    return this.#read().catch(() => this.#seen.count = -1);
   }
 
   /** Lets the next read replace what is in the field now, because it was saved or its folder was deleted. */
@@ -171,12 +176,12 @@ export class FolderPane {
 
   /** An error stays below the editor, because it may name a line. */
   async save() {
-    if (!this.#base || this.#isMasked || this.#isReviewing)
+    if (!this.#base || this.#isMasked || this.#isTooLarge || this.#isReviewing)
       return;
     this.fault.textContent = '';
     this.#isReviewing = true;
     try {
-      await this.#review();
+      await this.#review(this.#base);
     } catch (fault) {
       this.fault.textContent = messageOf(fault);
       selectLineOf(this.field, messageOf(fault));
@@ -185,42 +190,20 @@ export class FolderPane {
   }
 
   /**
-   * Shows what a save would change, and saves only if the folder is then still as it was shown.
+   * @param {import('./draft.js').Document} base
    * @returns {Promise<void>}
    */
-  async #review() {
-    const body = this.field.text();
-    const { changes, mistakes, kept, tag } = await planDocument(this.name, body, { prune: true, isEdit: true, signal: this.#ended.signal });
-    if (!await confirmMistakes(mistakes))
-      return;
-    if (this.field.text() !== body)
-      return this.#review();
-    const leased = kept > 0 ? ` The folder keeps ${counted(kept, 'other key')} with a lease.` : '';
-    if (changes.length === 0) {
-      tell(`There is no difference to save.${leased}`);
+  async #review(base) {
+    const text = this.field.text();
+    const isCurrent = () => this.field.text() === text;
+    const saved = await new Draft(this.name, base, text, this.#ended.signal).save(isCurrent);
+    if (!saved)
+      return isCurrent() ? undefined : this.#review(base);
+    if (isCurrent())
       this.#releaseDraft();
-      return this.#read();
-    }
-    const isConflict = tag !== this.#base?.tag;
-    await ask({
-      title: `${describeChanges(changes)} in ${show(this.prefix)}`,
-      text: isConflict
-        ? h('strong', { class: 'fault' }, 'Someone changed this folder while you were editing. Saving replaces their changes, as shown.')
-        : `All of them change in one revision.${leased}`,
-      content: renderChanges(changes, this.prefix.length),
-      button: isConflict ? 'Overwrite theirs' : 'Save',
-      isDangerous: isConflict,
-      action: async () => {
-        const query = { prune: true, allow: kindsOf(mistakes) };
-        const saved = await call('PUT', this.path, { body, query, headers: { 'If-Match': tag } }).catch(fault => {
-          throw fault.status === 412 ? new Error('The folder has just changed, so nothing was saved. Cancel and review it again.') : fault;
-        });
-        if (this.field.text() === body)
-          this.#releaseDraft();
-        await this.#showWritten(saved.revision);
-        tell('Saved.');
-      },
-    });
+    await this.#showWritten(saved.revision ?? this.#written);
+    if (saved.revision)
+      tell('Saved.');
   }
 
   async #delete() {
@@ -230,11 +213,14 @@ export class FolderPane {
     const keys = { prefix_base64: toBase64(this.prefix) };
     await ask({
       title: `Delete ${counted(count, 'key')}`,
-      text: `This deletes all keys that begin with ${show(this.prefix)}${this.isChanged ? ' and discards your unsaved changes' : ''}.`,
+      text: [
+        `This deletes all keys that begin with ${show(this.prefix)}${this.isChanged ? ' and discards your unsaved changes' : ''}.`,
+        await warnOfLocks(this.prefix),
+      ],
       button: 'Delete',
       isDangerous: true,
       action: async () => {
-        const done = await change('POST', 'txn', { compare: [{ ...keys, revision: revision + 1, is: '<' }], then: [{ delete: keys }] });
+        const done = await transact({ compare: [{ ...keys, revision: revision + 1, is: '<' }], then: [{ delete: keys }] });
         if (!done.succeeded)
           throw new Error('Someone wrote to the folder in the meantime, so nothing was deleted. Cancel and look at it again.');
         const { deleted } = done.results[0].delete;

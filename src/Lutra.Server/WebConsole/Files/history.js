@@ -37,8 +37,11 @@ const views = {
 export class HistoryPage {
   constructor(place, caller, path) {
     const reload = () => this.load();
-    const time = id => h('input', { id, type: 'datetime-local', step: 1, onchange: reload });
+    // A field that is filled in only in part has no value, and so reports no change.
+    const checkTimes = () => this.hasPartialTime === [this.from, this.to].some(isPartial) || reload();
+    const time = id => h('input', { id, type: 'datetime-local', step: 1, onchange: reload, onkeyup: checkTimes, onblur: checkTimes });
     this.caller = caller;
+    this.hasPartialTime = false;
     this.view = h('select', { 'aria-label': 'Show', onchange: reload }, Object.entries(views).map(([value, { label }]) => h('option', { value }, label)));
     this.chooser = new RangeChooser(caller, reload);
     this.news = h('span', { class: 'unsaved', role: 'status' });
@@ -62,12 +65,16 @@ export class HistoryPage {
       this.view.value = Object.hasOwn(views, filterOf('view')) ? filterOf('view') : 'changes';
       this.from.value = localTimeOf(filterOf('from'));
       this.to.value = localTimeOf(filterOf('to'));
+      const damaged = ['from', 'to'].map(filterOf).find(time => time && !localTimeOf(time));
       this.locks.checked = Boolean(filterOf('locks'));
       this.chooser.readAddress();
       this.chooser.element.hidden = Boolean(this.key);
       this.only.hidden = !this.key;
       update(this.only, this.key && h('bdi', {}, show(this.key)), h('button', { 'aria-label': 'Show all keys', onclick: () => location.hash = 'history' }, '×'));
-      await this.load();
+      if (damaged)
+        update(this.result, h('p', { class: 'fault' }, `The link has a time that cannot be read: ${damaged}. Choose one above.`));
+      else
+        await this.load();
     });
   }
 
@@ -90,15 +97,17 @@ export class HistoryPage {
   followNews(signal) {
     let first;
     connection.follow({ signal, read: async () => {
-      const { revision } = await get('status', {}, signal);
-      first ??= revision;
-      update(this.news, revision !== first && 'The store has changed since this was read.');
+      const { revision, compact_revision: compacted } = await get('status', {}, signal);
+      first ??= { revision, compacted };
+      this.result.querySelectorAll('[data-revision]').forEach(cell => cell.inert = cell.dataset.revision <= compacted);
+      update(this.news, (revision > first.revision || compacted > first.compacted) && 'The store has changed since this was read.');
     } });
   }
 
   async load() {
     this.reading?.abort();
     const { signal } = this.reading = new AbortController();
+    this.hasPartialTime = [this.from, this.to].some(isPartial);
     this.keepPlace();
     this.followNews(signal);
     const view = views[this.view.value];
@@ -116,12 +125,12 @@ export class HistoryPage {
     const mayWrite = range.key_base64 ? mayWriteKey(this.caller, fromBase64(range.key_base64))
       : mayWriteSome(this.caller, fromBase64(range.prefix_base64 ?? ''));
     const button = (text, label, action) => mayWrite
-      && h('button', { 'aria-label': label, onclick: () => attempt(async () => await action(range) && this.load()) }, text);
+      && h('button', { 'aria-label': label, onclick: async () => await action(range) && this.load() }, text);
     let batches;
     const more = async () => {
       end.replaceChildren('Reading …');
       try {
-        const [from, to] = [view.from && parseLocalTime(this.from.value), parseLocalTime(this.to.value)];
+        const [from, to] = [view.from && timeOf(this.from), timeOf(this.to)];
         batches ??= view.read({ range, from, to, signal, button, showsLocks: this.locks.checked || Boolean(this.key) });
         const { done, value } = await batches.next();
         // A time means the end of its second.
@@ -138,6 +147,14 @@ export class HistoryPage {
     };
     await more();
   }
+}
+
+const isPartial = input => input.validity.badInput;
+
+function timeOf(input) {
+  if (isPartial(input))
+    throw new Error('Complete the date and the time, with its seconds, or clear the field.');
+  return parseLocalTime(input.value);
 }
 
 const localTimeOf = time => Date.parse(time) ? dateAndTime(time).replace(' ', 'T') : '';
@@ -162,10 +179,10 @@ const kindCell = (kind, text = kind) => h('td', {}, h('span', { class: `kind ${k
 async function* readChanges({ range, from, to, signal, button, showsLocks }) {
   let query = { ...range, from_time: from, to_time: to, descending: 'true' };
   const groups = [];
-  const rowsOf = async shown => {
+  const rowsOf = async (shown, oldest) => {
     const rows = [];
     for (const group of shown)
-      rows.push(...revisionRows(group, await findRename(group, range, signal), button, range));
+      rows.push(...revisionRows(group, await findRename(group, range, signal), group[0].revision > oldest && button, range));
     return rows;
   };
   for (let pages = 1; ; pages++) {
@@ -184,12 +201,12 @@ async function* readChanges({ range, from, to, signal, button, showsLocks }) {
     const isEnd = !next || (skips && last[0].revision <= oldest);
     query = skips ? { ...query, to_time: null, to_revision: last[0].revision - 1, page: null } : { ...query, page: next };
     while (groups.length > revisionsAtOnce)
-      yield { rows: await rowsOf(groups.splice(0, revisionsAtOnce)) };
+      yield { rows: await rowsOf(groups.splice(0, revisionsAtOnce), oldest) };
     if (!isEnd && pages % pagesAtOnce === 0)
-      yield { rows: await rowsOf(groups.splice(0, groups.length - 1)) };
+      yield { rows: await rowsOf(groups.splice(0, groups.length - 1), oldest) };
     if (isEnd) {
       const note = oldest > 0 && !from && `The history before revision ${count(oldest)} has been compacted.`;
-      return { rows: await rowsOf(groups), note };
+      return { rows: await rowsOf(groups, oldest), note };
     }
   }
 }
@@ -232,7 +249,7 @@ function revisionRows(changes, rename, button, shownRange) {
     at > 0 ? blank() : [revisionCell(revision), h('td', { title: time }, time ? dateAndTime(time) : '–'),
       h('td', { 'data-label': 'User' }, h('bdi', {}, user ? show(encode(user)) : '–'))],
     own,
-    h('td', { class: 'actions' }, at === 0 && [
+    h('td', { class: 'actions', 'data-revision': revision }, at === 0 && button && [
       button('Undo …', `Undo revision ${revision}`, range => undo(revision, range)),
       button('Revert …', `Revert revision ${revision} and later ones`, range => revertFrom(revision, user, range))])));
   if (!rename && changes.length > keysShown) {
@@ -276,7 +293,7 @@ async function* readKeys({ range, to, signal }) {
     return { rows: [], isIncomplete: true, note: 'Choose a time.' };
   const { revision } = await get('revision', { at: to }, signal);
   for (let after; ;) {
-    const { keys, more } = await get('keys', { ...range, revision, limit: rowsAtOnce, after_base64: after }, signal);
+    const { keys, more } = await get('console/page', { ...range, revision, limit: rowsAtOnce, after_base64: after }, signal);
     const rows = keys.map(kv => h('tr', {}, keyCell(kv), valueCell(kv), revisionCell(kv.revision)));
     if (!more)
       return { rows, note: `The store was at revision ${count(revision)}.` };

@@ -2,13 +2,15 @@
 
 import { mayWriteKey } from './access.js';
 import { dataAddress } from './address.js';
-import { change, connection, get, isProblem } from './api.js';
+import { change, connection, get, isProblem, transact } from './api.js';
 import { decode, encode, field, show, toBase64, toUrl } from './bytes.js';
 import { copyButtons } from './copy.js';
 import { renderDifference } from './difference.js';
 import { actionButton, ask, clearMessages, confirmDiscard, copyButton, fill, h, tell, update } from './dom.js';
 import { renderValue, ValueEditor } from './editor.js';
 import { count, duration, messageOf } from './format.js';
+import { leaseLink } from './leases.js';
+import { isLockEntry } from './locks.js';
 import { undo } from './revert.js';
 import { confirmValue } from './review.js';
 import { isSecret, maskOf } from './secrets.js';
@@ -29,7 +31,7 @@ export async function createKey(key, text, ttl) {
   if (!await confirmValue({ key, after: encode(text) }))
     throw new Error('The key has not been created yet.');
   const lease = ttl ? await grantLease(Number(ttl)) : undefined;
-  const done = await writeIfAt(key, 0, 'put', { value: text, lease });
+  const done = await putIfAt(key, 0, { value: text, lease });
   if (done.succeeded)
     return;
   if (lease)
@@ -51,12 +53,12 @@ async function grantLease(ttl) {
  * Writes only if the key still has the revision that the user saw. Either way, it returns the key as it is afterwards.
  * @param {Bytes} key
  * @param {number} revision
- * @param {'put' | 'delete'} operation
+ * @param {object} fields
  * @returns {Promise<{ succeeded: boolean, revision: number, body?: KeyBody }>}
  */
-async function writeIfAt(key, revision, operation, fields = {}) {
+async function putIfAt(key, revision, fields) {
   const name = { key_base64: toBase64(key) };
-  const then = [{ [operation]: { ...name, ...fields } }, { get: name }];
+  const then = [{ put: { ...name, ...fields } }, { get: name }];
   const done = await change('POST', 'txn', { compare: [{ ...name, revision }], then, else: [{ get: name }] });
   connection.check();
   return { ...done, body: done.results.at(-1).get.keys[0] };
@@ -133,6 +135,7 @@ export class KeyPane {
       this.#learn(keys[0], revision);
       this.#reconcile();
     }
+    this.#renderButtons();
     await this.#readAuthor();
   }
 
@@ -217,7 +220,7 @@ export class KeyPane {
       h('span', { title: `Created at revision ${count(body.create_revision)}` },
         `Version ${count(body.version)}, revision ${count(body.revision)}`),
       this.#author.revision === body.revision && h('bdi', {}, this.#author.text),
-      body.lease !== '0' && h('span', {}, `Deleted with lease ${body.lease}${this.#expiry}`)]);
+      body.lease !== '0' && h('span', {}, 'Deleted with lease ', leaseLink(body.lease), this.#expiry)]);
   }
 
   #renderButtons() {
@@ -239,7 +242,8 @@ export class KeyPane {
     update(this.buttons,
       mayEdit && [save, toggle('Show changes', 'draft'), actionButton('Discard changes', () => this.#discard())],
       this.#isEditable && toggle('Versions', 'versions'),
-      written && actionButton(`Undo the ${written.verb} …`, async () => await this.#discard() && undo(written.revision, this.range)),
+      written && written.revision > connection.compacted
+        && actionButton(`Undo the ${written.verb} …`, async () => await this.#discard() && undo(written.revision, this.range)),
       h('span', { class: 'space' }),
       this.mayWrite && this.#base && actionButton('Delete …', () => this.#delete(), 'danger'));
   }
@@ -312,7 +316,7 @@ export class KeyPane {
       if (!await confirmValue({ key: this.key, before: seen && valueOf(seen), after: value }))
         return;
       const put = { value_base64: toBase64(value), ignore_lease: seen && seen.lease !== '0' };
-      const { succeeded, revision, body } = await writeIfAt(this.key, seen?.revision ?? 0, 'put', put);
+      const { succeeded, revision, body } = await putIfAt(this.key, seen?.revision ?? 0, put);
       this.#learn(body, revision);
       if (succeeded) {
         this.#base = body;
@@ -336,16 +340,20 @@ export class KeyPane {
       return;
     await ask({
       title: 'Delete this key',
-      text: [h('bdi', {}, show(this.key)), `Version ${count(asked.version)}${this.isChanged ? ', and your unsaved changes' : ''}`],
+      text: [
+        h('bdi', {}, show(this.key)),
+        `Version ${count(asked.version)}${this.isChanged ? ', and your unsaved changes' : ''}`,
+        isLockEntry(asked) && 'It belongs to a lock. Its owner loses the lock, or its place in the queue.',
+      ],
       button: 'Delete',
       isDangerous: true,
       action: async () => {
-        const { succeeded, revision, body } = await writeIfAt(this.key, asked.revision, 'delete');
-        this.#learn(body, revision);
-        if (!succeeded) {
-          this.#reconcile();
-          throw new Error('Someone changed it in the meantime, so it was not deleted. Close this and look at the new value.');
-        }
+        const name = { key_base64: toBase64(this.key) };
+        const { succeeded, revision } = await transact({ compare: [{ ...name, revision: asked.revision }], then: [{ delete: name }] });
+        connection.check();
+        if (!succeeded)
+          throw new Error('Someone changed or deleted it in the meantime, so it was not deleted by you. Close this and look at it again.');
+        this.#learn(undefined, revision);
         this.#written = { revision, verb: 'deletion' };
         this.#takeLatest();
         tell('Deleted.');

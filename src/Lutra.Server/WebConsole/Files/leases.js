@@ -1,123 +1,137 @@
 // Leases, with the time they have left and the keys that end with them.
 
 import { mayWriteKey } from './access.js';
-import { change, connection, get, isProblem, send } from './api.js';
-import { field, show, toUrl } from './bytes.js';
-import { ask, attempt, h, tell, update } from './dom.js';
-import { counted, duration } from './format.js';
-import { searchPermitted } from './ranges.js';
+import { addressOf, filterOf, keepFilters } from './address.js';
+import { change, connection, get, isProblem } from './api.js';
+import { fromBase64, show, urlOf } from './bytes.js';
+import { actionButton, ask, h, table, tell, update } from './dom.js';
+import { count, counted, duration } from './format.js';
 
-const shownMax = 100;
-const keysMax = 5;
-const restMillis = 4000;
+const leasesAtOnce = 100;
+const restMillis = 3000;
+const searchLabel = 'Search by id or key';
 
-// All tabs share six connections to a node without TLS.
-const requestsAtOnce = 3;
+/** A lease's id as etcdctl prints it. */
+export const hexOf = lease => BigInt.asUintN(64, BigInt(lease)).toString(16);
+
+export const leaseLink = lease => h('a', { href: addressOf('leases', { search: lease }), title: `Hexadecimal: ${hexOf(lease)}` }, lease);
 
 export class LeasesPage {
   constructor(place, caller) {
-    Object.assign(this, { place, caller, leases: [], shown: shownMax, ended: new AbortController() });
+    Object.assign(this, { caller, limit: leasesAtOnce });
+    const onchange = () => this.follow();
+    this.search = h('input', { type: 'search', 'aria-label': searchLabel, placeholder: searchLabel, spellcheck: 'false' });
+    this.search.oninput = onchange;
+    this.order = h('select', { 'aria-label': 'Order', onchange },
+      h('option', { value: '' }, 'by id'), h('option', { value: 'time' }, 'expiring first'));
+    this.total = h('span', { class: 'soft' });
+    this.list = h('div');
+    place.append(h('section', {},
+      h('div', { class: 'title' }, h('h1', {}, 'Leases'), this.total),
+      h('p', { class: 'soft' }, 'A lease expires when nobody renews it, and its keys are deleted. ',
+        'Locks, elections and keys with a time to live use leases.',
+        !caller.is_root && ' Only the keys that you may read, and their leases, are shown.'),
+      h('div', { class: 'tools' }, this.search, this.order), this.list));
     this.ticking = setInterval(() => this.tick(), 1000);
-    this.render();
-    connection.follow({ signal: this.ended.signal, isTimed: true, restMillis, read: () => this.read() });
+    this.show();
+  }
+
+  show() {
+    [this.search.value, this.order.value] = [filterOf('search'), filterOf('order') === 'time' ? 'time' : ''];
+    this.follow();
   }
 
   leave() {
     clearInterval(this.ticking);
-    this.ended.abort();
+    this.following.abort();
   }
 
-  async read() {
-    const all = await this.list();
-    const wanted = [...all].slice(0, this.shown);
-    const found = [];
-    while (wanted.length > 0)
-      found.push(...await Promise.all(wanted.splice(0, requestsAtOnce).map(([id, keys]) => this.describe(id, keys))));
-    this.total = all.size;
-    this.leases = found.filter(Boolean).sort((a, b) => a.end - b.end);
-    this.render();
-  }
-
-  /** The node lists leases only for users who may read all their keys. Others find theirs through the keys, which are returned too. */
-  async list() {
-    const { signal } = this.ended;
-    if (!this.isRestricted) {
-      try {
-        // The answer has nothing but ids, which a number could not keep.
-        const { text } = await send('GET', 'leases', { signal });
-        return new Map(text.match(/-?\d+/g)?.map(id => [id, null]));
-      } catch (fault) {
-        if (!isProblem(fault, 'denied'))
-          throw fault;
-        this.isRestricted = true;
-      }
-    }
-    const keys = new Map();
-    for await (const { entries } of searchPermitted('console/leased', this.caller, { limit: 1000 }, signal))
-      entries.forEach(({ key, lease }) => keys.set(key, { key_base64: key, lease }));
-    return Map.groupBy(keys.values(), key => key.lease);
-  }
-
-  /** Null if the lease has ended, or got a key that the user may not read, since it was listed. */
-  async describe(id, keys) {
-    try {
-      const answer = await get(`leases/${id}`, { keys: !keys }, this.ended.signal);
-      return answer.ttl < 0 ? null : { ...answer, keys: keys ?? answer.keys, end: performance.now() + answer.ttl * 1000 };
-    } catch (fault) {
-      if (isProblem(fault, 'lease_not_found', 'denied'))
-        return null;
-      throw fault;
-    }
+  /** Reads at once, and from then on. */
+  follow() {
+    this.following?.abort();
+    const { signal } = this.following = new AbortController();
+    keepFilters({ search: this.search.value, order: this.order.value });
+    const query = { contains: this.search.value.trim() || null, expiring_first: Boolean(this.order.value), limit: this.limit };
+    const read = async () => this.render(await get('console/leases', query, signal), query.contains);
+    connection.follow({ signal, isTimed: true, restMillis, read, showFault: text => update(this.list, h('p', { class: 'notice' }, text)) });
   }
 
   tick() {
-    for (const place of this.place.querySelectorAll('[data-end]'))
-      place.textContent = duration((place.dataset.end - performance.now()) / 1000);
+    for (const cell of this.list.querySelectorAll('[data-end]'))
+      update(cell, duration((cell.dataset.end - performance.now()) / 1000));
   }
 
-  render() {
-    update(this.place, h('section', {},
-      h('div', { class: 'title' }, h('h1', {}, 'Leases'), this.total !== undefined && h('span', { class: 'soft' }, counted(this.total, 'lease'))),
-      h('p', { class: 'soft' }, 'A lease expires when nobody renews it, and its keys are deleted. Locks, elections and keys with a time to live use leases.'),
-      this.isRestricted && h('p', { class: 'soft' }, 'Only the keys that you may read, and their leases, are shown.'),
-      this.leases.length > 0
-      && h('div', { class: 'wide', tabindex: 0, role: 'region', 'aria-label': 'Leases' }, h('table', { class: 'stacked' },
-        h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'Lease'), h('th', { scope: 'col', class: 'number' }, 'Remaining'), h('th', { scope: 'col', class: 'number' }, 'Granted'), h('th', { scope: 'col' }, 'Keys'), h('th', {}, h('span', { class: 'unseen' }, 'Changes')))),
-        h('tbody', {}, this.leases.map(lease => this.renderLease(lease))))),
-      this.total === 0 && h('p', { class: 'soft' }, 'There are no leases.'),
-      this.total > this.shown && h('button', { class: 'more', onclick: () => {
-        this.shown += shownMax;
-        attempt(() => this.read());
-      } }, `Show more of the ${counted(this.total, 'lease')}`)));
+  render({ leases, total }, sought) {
+    const headings = ['Lease', 'Remaining', 'Granted', 'Keys', ''];
+    update(this.total, counted(total, 'lease'));
+    update(this.list,
+      leases.length > 0 ? table('Leases', headings, leases.map(lease => this.renderLease(lease)))
+        : h('p', { class: 'soft' }, sought ? `No lease has the id "${sought}", or a key that contains it.` : 'There are no leases.'),
+      total > Math.max(leases.length, this.limit) && actionButton(`Show more of the ${counted(total, 'lease')}`, () => {
+        this.limit += leasesAtOnce;
+        this.follow();
+      }, 'more'));
   }
 
-  renderLease({ lease, ttl, end, granted_ttl: granted, keys }) {
-    const mayWrite = this.caller.may_write && keys.every(one => mayWriteKey(this.caller, field(one, 'key')));
+  renderLease({ lease, ttl, granted_ttl: granted, keys, total, hidden }) {
+    const mayWrite = this.caller.may_write && keys.every(key => mayWriteKey(this.caller, fromBase64(key)));
+    const more = total - hidden - keys.length;
     return h('tr', { 'data-key': lease },
-      h('th', { scope: 'row' }, lease),
-      h('td', { class: 'number', 'data-label': 'Remaining', 'data-end': end }, duration(ttl)),
-      h('td', { class: 'number', 'data-label': 'Granted' }, duration(granted)),
-      h('td', {}, keys.slice(0, keysMax).map(one => {
-        const key = field(one, 'key');
-        return h('div', {}, h('a', { href: `#data/${toUrl(key)}` }, h('bdi', {}, show(key))));
-      }), keys.length > keysMax && `and ${counted(keys.length - keysMax, 'more key')}`, keys.length === 0 && h('span', { class: 'soft' }, 'none')),
-      h('td', { class: 'actions' }, mayWrite && h('button', { onclick: () => attempt(async () => {
-        await change('POST', `leases/${lease}/keepalive`);
-        await this.read();
-      }) }, 'Renew'), mayWrite && h('button', { class: 'danger', onclick: () => this.revoke(lease, keys) }, 'Revoke …')));
+      h('th', { scope: 'row' }, lease, h('div', {}, h('small', { title: 'As etcdctl prints it' }, hexOf(lease).padStart(16, '0')))),
+      h('td', { 'data-label': 'Remaining', 'data-end': performance.now() + ttl * 1000 }, duration(ttl)),
+      h('td', { 'data-label': 'Granted' }, duration(granted)),
+      h('td', {}, keys.map(renderKey), total === 0 && h('span', { class: 'soft' }, 'none'),
+        more > 0 && actionButton(`and ${counted(more, 'more key')}`, () => showKeys(lease), 'quiet')),
+      h('td', { class: 'actions' },
+        mayWrite && [actionButton('Renew', () => this.renew(lease)), actionButton('Revoke …', () => this.revoke(lease), 'danger')]));
   }
 
-  revoke(lease, keys) {
-    return ask({
-      title: `Revoke lease ${lease}`,
-      text: keys.length > 0 ? `This deletes ${counted(keys.length, 'key')} at once.` : 'It has no keys.',
+  async renew(lease) {
+    await change('POST', `leases/${lease}/keepalive`);
+    tell(`Lease ${lease} was renewed.`);
+    this.follow();
+  }
+
+  async revoke(id) {
+    const shown = await readLease(id);
+    await ask({
+      title: `Revoke lease ${id}`,
+      text: shown.total > 0 ? `This deletes ${counted(shown.total, 'key')} at once.` : 'It has no keys.',
+      content: renderKeys(shown),
       button: 'Revoke',
       isDangerous: true,
       action: async () => {
-        await change('DELETE', `leases/${lease}`);
-        tell('The lease was revoked.');
-        await this.read();
+        const now = await readLease(id);
+        if (now.total !== shown.total || now.keys.join() !== shown.keys.join())
+          throw new Error('The keys of this lease have changed, so it was not revoked. Cancel and look at them again.');
+        await change('DELETE', `leases/${id}`);
+        tell(`Lease ${id} was revoked.`);
+        this.follow();
       },
     });
   }
+}
+
+const readLease = (id, after) => get('console/lease', { id, after_base64: after && urlOf(after) })
+  .catch(fault => Promise.reject(isProblem(fault, 'lease_not_found') ? new Error(`Lease ${id} has already ended.`) : fault));
+
+async function showKeys(id) {
+  const lease = await readLease(id);
+  await ask({ title: `Lease ${id} has ${counted(lease.total, 'key')}`, content: renderKeys(lease), cancel: 'Close' });
+}
+
+const renderKey = key => h('div', {},
+  h('a', { href: `#data/${urlOf(key)}`, onclick: event => event.target.closest('dialog')?.close() }, h('bdi', {}, show(fromBase64(key)))));
+
+function renderKeys(first) {
+  let page;
+  const more = actionButton('Show more', async () => add(await readLease(first.lease, page.keys.at(-1))), 'more');
+  const list = h('div', { class: 'keys' }, more, first.hidden > 0 && h('p', {}, `and ${count(first.hidden)} that you may not read`));
+  const add = next => {
+    page = next;
+    more.before(...page.keys.map(renderKey));
+    more.hidden = !page.has_more;
+  };
+  add(first);
+  return list;
 }

@@ -1,67 +1,199 @@
 // Locks and elections, each with its holder and its waiters in order.
 
-import { connection } from './api.js';
-import { field, fromBase64, show, urlOf } from './bytes.js';
-import { h, update } from './dom.js';
-import { count, counted } from './format.js';
-import { searchPermitted } from './ranges.js';
+import { mayWriteKey } from './access.js';
+import { filterOf, keepFilters } from './address.js';
+import { connection, get, isProblem, transact } from './api.js';
+import { field, fromBase64, show, toUrl, urlOf } from './bytes.js';
+import { actionButton, ask, h, table, tell, update } from './dom.js';
+import { clock, count, counted, duration } from './format.js';
+import { hexOf, leaseLink } from './leases.js';
 import { isSecret, mask } from './secrets.js';
 
-const entriesMax = 10_000;
+const locksAtOnce = 50;
 const waitersShown = 20;
+const namesShown = 10;
+const historyPagesMax = 10;
+const restMillis = 2000;
+const searchLabel = 'Search by name';
+
+// The node finds locks among the keys that have a lease. If those are many, it is asked only this often.
+const scannedMax = 50_000;
+const scanMillis = 60_000;
 
 /** The key of a lock's holder or waiter ends with its own lease, in hexadecimal. */
-export function isLockEntry(body) {
-  const lease = BigInt(body?.lease ?? 0);
-  return lease !== 0n && show(field(body, 'key')).endsWith(`/${BigInt.asUintN(64, lease).toString(16)}`);
+export const isLockEntry = body => BigInt(body?.lease ?? 0) !== 0n && show(field(body, 'key')).endsWith(`/${hexOf(body.lease)}`);
+
+const queueOf = key => key.subarray(0, key.lastIndexOf('/'.charCodeAt(0)) + 1);
+
+/** The name of the lock to which the key of a holder or waiter belongs. */
+export const lockOf = key => show(queueOf(key).subarray(0, -1));
+
+/** What a dialog says before it deletes the entries of these locks. */
+export function describeLocks(names) {
+  const locks = [...new Set(names)];
+  return locks.length > 0 && h('strong', { class: 'fault' }, `This takes ${counted(locks.length, 'lock')} from holders and waiters: `,
+    h('bdi', {}, locks.slice(0, namesShown).join(', ')), locks.length > namesShown ? ', …' : '.');
+}
+
+export async function warnOfLocks(prefix) {
+  const { entries } = await get('console/locks', { prefix_base64: toUrl(prefix) });
+  return describeLocks(entries.map(entry => lockOf(fromBase64(entry.key))));
 }
 
 export class LocksPage {
   constructor(place, caller) {
-    Object.assign(this, { place, caller, ended: new AbortController() });
-    this.render([], 'Reading …');
-    connection.follow({ signal: this.ended.signal, restMillis: 2000, read: () => this.read(), showFault: text => this.render([], text) });
+    // What has been found out about each first entry, by its key and revision.
+    Object.assign(this, { caller, shown: locksAtOnce, facts: new Map(), scannedAt: 0 });
+    this.search = h('input', { type: 'search', 'aria-label': searchLabel, placeholder: searchLabel, value: filterOf('search') });
+    this.search.oninput = () => {
+      keepFilters({ search: this.search.value });
+      this.render();
+    };
+    this.total = h('span', { class: 'soft' });
+    this.list = h('div', {}, h('p', { class: 'soft' }, 'Reading …'));
+    place.append(h('section', {},
+      h('div', { class: 'title' }, h('h1', {}, 'Locks'), this.total),
+      h('p', { class: 'soft' }, 'Waiters get a lock in this order. The leader of an election is the holder of its lock.'),
+      h('div', { class: 'tools' }, this.search), this.list));
+    this.follow();
   }
 
   leave() {
-    this.ended.abort();
+    this.following.abort();
   }
 
-  async read() {
-    // By key, because permissions may overlap.
-    const entries = new Map();
-    for await (const page of searchPermitted('console/locks', this.caller, { limit: 1000 }, this.ended.signal)) {
-      page.entries.forEach(entry => entries.set(entry.key, entry));
-      if (entries.size > entriesMax) {
-        this.render([], `There are more than ${count(entriesMax)} holders and waiters. Inspect a lock with: lutra lock NAME --show`);
-        return;
-      }
+  /** Reads at once, and from then on. */
+  follow() {
+    this.following?.abort();
+    this.scannedAt = 0;
+    const { signal } = this.following = new AbortController();
+    const showFault = text => update(this.list, h('p', { class: 'notice' }, text));
+    connection.follow({ signal, isTimed: true, restMillis, read: () => this.read(signal), showFault });
+  }
+
+  async read(signal) {
+    const { revision } = await get('status', {}, signal);
+    const isResting = this.found?.scanned > scannedMax && Date.now() - this.scannedAt < scanMillis;
+    if (!this.scannedAt || (revision !== this.revision && !isResting)) {
+      this.found = await get('console/locks', {}, signal);
+      const entries = this.found.entries.toSorted((a, b) => a.create_revision - b.create_revision);
+      this.locks = [...Map.groupBy(entries, entry => lockOf(fromBase64(entry.key)))].sort(([a], [b]) => a < b ? -1 : 1);
+      this.facts = new Map(this.locks.map(([, [first]]) => [idOf(first), this.facts.get(idOf(first)) ?? {}]));
+      [this.revision, this.scannedAt] = [revision, Date.now()];
+      this.render();
     }
-    const locks = Map.groupBy(entries.values(), entry => show(fromBase64(entry.key)).replace(/\/[^/]*$/, ''));
-    this.render([...locks], locks.size === 0 && 'No lock is held. Take one with: lutra lock NAME -- COMMAND');
+    this.isOld = revision !== this.revision;
+    for (const [, [first]] of this.matching.slice(0, this.shown))
+      await investigate(first, this.facts.get(idOf(first)), signal);
+    this.render();
   }
 
-  render(locks, note) {
-    update(this.place, h('section', {},
-      h('div', { class: 'title' }, h('h1', {}, 'Locks'), !note && h('span', { class: 'soft' }, counted(locks.length, 'lock'))),
-      h('p', { class: 'soft' }, note || 'Waiters get a lock in this order. The leader of an election is the holder of its lock.'),
-      !note && h('div', { class: 'wide', tabindex: 0, role: 'region', 'aria-label': 'Locks' }, h('table', { class: 'stacked' },
-        h('thead', {}, h('tr', {}, ['Lock', 'State', 'Value', 'Fencing token', 'Lease'].map(name => h('th', { scope: 'col' }, name)))),
-        h('tbody', {}, locks.map(([name, entries]) => renderQueue(name, entries)))))));
+  get matching() {
+    const sought = this.search.value.trim().toLowerCase();
+    return this.locks.filter(([name]) => name.toLowerCase().includes(sought));
+  }
+
+  render() {
+    if (!this.locks)
+      return;
+    const { matching } = this;
+    const headings = ['Lock', 'State', 'Value', 'Held for', 'Remaining', 'Fencing token', 'Lease', ''];
+    const none = this.locks.length > 0 ? 'No lock has such a name.' : 'No lock is held. Take one with: lutra lock NAME -- COMMAND';
+    update(this.total, counted(matching.length, 'lock'));
+    update(this.list,
+      matching.length > 0 ? table('Locks', headings, matching.slice(0, this.shown).map(lock => this.renderQueue(...lock)))
+        : h('p', { class: 'soft' }, none),
+      matching.length > this.shown && actionButton('Show more', () => {
+        this.shown += locksAtOnce;
+        this.follow();
+      }, 'more'),
+      !this.found.is_complete && h('p', { class: 'notice' }, `Only ${count(this.found.entries.length)} holders and waiters were read, `,
+        'so a queue may be incomplete. Inspect a lock with: lutra lock NAME --show'),
+      this.isOld && h('p', { class: 'soft' }, `So many keys have a lease that this list is read once a minute, `,
+        `last at ${clock(this.scannedAt)}. `, actionButton('Read it now', () => this.follow(), 'quiet')));
+  }
+
+  renderQueue(name, entries) {
+    const { blocker, since, ttl, isKnown } = this.facts.get(idOf(entries[0]));
+    const rows = entries.slice(0, 1 + waitersShown).map((entry, at) => {
+      const isHolder = at === 0 && !blocker && (isKnown || entry.size > 0);
+      const state = isHolder ? 'holder' : at === 0 && !blocker ? '…' : `waiter ${blocker ? at + 1 : at}`;
+      return h('tr', { 'data-key': entry.key },
+        h('th', { scope: 'row' }, h('bdi', { class: at > 0 && 'unseen' }, name)),
+        h('td', {}, h('span', { class: isHolder ? 'role leader' : 'role' }, state),
+          at === 0 && blocker && h('div', {}, 'for ', h('a', { href: `#data/${toUrl(blocker)}` }, h('bdi', {}, show(blocker))))),
+        h('td', {}, h('a', { href: `#data/${urlOf(entry.key)}` }, h('bdi', {}, valueOf(entry) || '(empty)'))),
+        h('td', { 'data-label': 'Held for' }, isHolder && since && ageOf(since)),
+        h('td', { 'data-label': 'Remaining' }, at === 0 && ttl !== undefined && duration(ttl)),
+        h('td', { 'data-label': 'Fencing token' }, entry.create_revision),
+        h('td', { 'data-label': 'Lease' }, leaseLink(entry.lease)),
+        h('td', { class: 'actions' }, isHolder && mayWriteKey(this.caller, fromBase64(entry.key))
+          && h('button', { class: 'danger', 'aria-label': `Free ${name}`, onclick: () => this.free(name, entries, since) }, 'Free …')));
+    });
+    const more = entries.length - rows.length;
+    return [rows, more > 0 && h('tr', {}, h('td'), h('td', { colspan: 7, class: 'soft' }, `and ${counted(more, 'more waiter')}`))];
+  }
+
+  /** Deletes only the holder's key, because its lease may have others. */
+  free(name, [holder, next], since) {
+    const nameOf = entry => h('bdi', {}, valueOf(entry) || `the owner of lease ${entry.lease}`);
+    const key = { key_base64: holder.key };
+    return ask({
+      title: ['Free the lock ', h('bdi', {}, name)],
+      text: [
+        ['It is held by ', nameOf(holder), since?.time && `, for ${ageOf(since)}`, '.', next && [' Next in line is ', nameOf(next), '.']],
+        'A holder that is still running may go on with its work until it notices, beside the next one.',
+      ],
+      button: 'Free',
+      isDangerous: true,
+      action: async () => {
+        const { succeeded } = await transact({ compare: [{ ...key, create_revision: holder.create_revision }], then: [{ delete: key }] });
+        this.follow();
+        if (!succeeded)
+          throw new Error('This holder no longer has the lock, so nothing was changed. Cancel and look at it again.');
+        tell(`The lock ${name} was freed.`);
+      },
+    });
   }
 }
 
-function renderQueue(name, entries) {
-  const shown = entries.toSorted((a, b) => a.create_revision - b.create_revision).slice(0, 1 + waitersShown);
-  const rows = shown.map((entry, at) => {
-    const value = fromBase64(entry.preview);
-    return h('tr', { 'data-key': entry.key },
-      h('th', { scope: 'row' }, h('bdi', { class: at > 0 && 'unseen' }, name)),
-      h('td', {}, h('span', { class: at === 0 ? 'role leader' : 'role' }, at === 0 ? 'holder' : `waiter ${at}`)),
-      h('td', {}, h('bdi', {}, isSecret('', value) ? mask : show(value))),
-      h('td', { 'data-label': 'Fencing token' }, entry.create_revision),
-      h('td', { 'data-label': 'Lease' }, h('a', { href: `#data/${urlOf(entry.key)}` }, entry.lease)));
-  });
-  const more = entries.length - shown.length;
-  return [rows, more > 0 && h('tr', {}, h('td'), h('td', { colspan: 4, class: 'soft' }, `and ${counted(more, 'more waiter')}`))];
+const idOf = entry => `${entry.key} ${entry.create_revision}`;
+
+const valueOf = ({ preview }) => isSecret('', fromBase64(preview)) ? mask : show(fromBase64(preview));
+
+const ageOf = ({ time, isBound }) => time ? `${isBound ? 'at most ' : ''}${duration((Date.now() - Date.parse(time)) / 1000)}` : 'unknown';
+
+/** Finds out whether the first entry of a queue holds the lock, since when, and how long its lease still lasts. */
+async function investigate(entry, facts, signal) {
+  const queue = { prefix_base64: toUrl(queueOf(fromBase64(entry.key))) };
+  const unless = (...codes) => fault => isProblem(fault, ...codes) ? undefined : Promise.reject(fault);
+
+  // The entry of an etcd client has no value. Such a client waits for every older key below the name, also that of another lock.
+  if (entry.size === 0 && (!facts.isKnown || facts.blocker)) {
+    const query = { ...queue, max_create_revision: entry.create_revision - 1, keys_only: true, limit: 1 };
+    const older = (await get('keys', query, signal).catch(unless('denied')))?.keys[0];
+    facts.blocker = older && field(older, 'key');
+  }
+  facts.isKnown = true;
+  if (!facts.blocker)
+    facts.since ??= await heldSince(entry, queue, signal).catch(unless('denied', 'compacted', 'future_revision')) ?? {};
+  facts.ttl = (await get(`leases/${entry.lease}`, {}, signal).catch(unless('lease_not_found')))?.ttl;
+}
+
+/** A lock is held from the holder's arrival, or from when the last one before it left. */
+async function heldSince(entry, queue, signal) {
+  const arrival = entry.create_revision;
+  const name = lockOf(fromBase64(entry.key));
+  const wasAhead = key => key?.create_revision < arrival && (entry.size === 0 || (isLockEntry(key) && lockOf(field(key, 'key')) === name));
+  const query = { ...queue, from_revision: Math.max(arrival, connection.compacted + 1), descending: true };
+  let page;
+  for (let pages = 0; pages < historyPagesMax; pages++) {
+    const { changes, next } = await get('history', { ...query, page }, signal);
+    const start = changes.find(({ type, previous, revision }) => revision === arrival || (type !== 'put' && wasAhead(previous)));
+    if (start || !next)
+      return { time: start?.time };
+    page = next;
+  }
+  const { changes } = await get('history', { ...queue, from_revision: arrival, to_revision: arrival }, signal);
+  return { time: changes[0]?.time, isBound: true };
 }

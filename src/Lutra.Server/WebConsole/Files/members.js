@@ -1,11 +1,26 @@
 // Changes of the members. The cluster checks each, as it does for the command line.
 
 import { change } from './api.js';
-import { ask, attempt, tell } from './dom.js';
+import { ask, h, tell } from './dom.js';
 import { nameOf } from './format.js';
 
 const path = (member, action = '') => `members/${encodeURIComponent(member.id)}${action}`;
 const filled = values => Object.fromEntries(Object.entries(values).filter(([, value]) => value !== ''));
+
+export function changeMember(member, cluster) {
+  const choice = (label, action, kind) => h('button', { type: 'button', class: kind, onclick: event => {
+    event.target.closest('dialog').close();
+    return action(member, cluster);
+  } }, label);
+  return ask({
+    title: `Change node ${nameOf(member)}`,
+    content: h('div', { class: 'choices' },
+      member.report?.role !== 'leader' && !member.is_learner && !member.is_silent && choice('Make it the leader …', handOver),
+      member.is_learner && choice('Make it a voter …', promoteMember),
+      choice('Replace it …', replaceMember),
+      choice('Remove it …', removeMember, 'danger')),
+  });
+}
 
 export const addMember = () => ask({
   title: 'Add a member',
@@ -23,7 +38,7 @@ export const addMember = () => ask({
   },
 });
 
-export const replaceMember = member => ask({
+const replaceMember = member => ask({
   title: `Replace node ${nameOf(member)}`,
   text: 'A new node takes over its vote once it has caught up; then the old one is removed. Use this for a machine or disk that is lost, or to move to another machine.',
   fields: [
@@ -38,7 +53,7 @@ export const replaceMember = member => ask({
   },
 });
 
-export function removeMember(member, cluster) {
+function removeMember(member, cluster) {
   const voters = cluster.members.filter(one => !one.is_learner);
   const isVoter = !member.is_learner;
   const left = voters.filter(one => one.id !== member.id && !one.is_silent).length;
@@ -61,12 +76,22 @@ export function removeMember(member, cluster) {
   });
 }
 
-export const promoteMember = member => attempt(async () => {
-  await change('POST', path(member, '/promote'));
-  tell(`Node ${nameOf(member)} was promoted.`);
+const promoteMember = member => ask({
+  title: `Make node ${nameOf(member)} a voter`,
+  text: 'It then counts towards the majority that every write needs.',
+  button: 'Promote',
+  action: async () => {
+    await change('POST', path(member, '/promote'));
+    tell(`Node ${nameOf(member)} was promoted.`);
+  },
 });
 
-export const handOver = member => attempt(async () => {
-  const { leader_id: leader } = await change('POST', 'leader', { to: member.name });
-  tell(`Node ${leader} is the leader.`);
+const handOver = member => ask({
+  title: `Make node ${nameOf(member)} the leader`,
+  text: 'Writes wait for a moment while it takes over.',
+  button: 'Make it the leader',
+  action: async () => {
+    const { leader_id: leader } = await change('POST', 'leader', { to: member.name });
+    tell(`Node ${leader} is the leader.`);
+  },
 });

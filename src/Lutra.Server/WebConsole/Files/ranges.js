@@ -8,7 +8,8 @@ import { h } from './dom.js';
 /**
  * @import { Caller, Permission } from './api.js'
  * @typedef {{ key_base64?: string, prefix_base64?: string, from_base64?: string, to_base64?: string }} Range
- * @typedef {{ key: string, revision: number, lease: string, size: number, preview: string }} KeyEntry Its key and preview are base64.
+ * @typedef {{ key: string, revision: number, lease: string, size: number, preview: string, match?: string }} KeyEntry
+ *   Its key and preview are base64.
  */
 
 /**
@@ -27,7 +28,8 @@ export function describeRange({ key_base64: key, prefix_base64: prefix, from_bas
     return `keys from ${name} to before ${show(fromBase64(to))}`;
   if (prefix)
     return `keys that begin with ${name}`;
-  return from ? `keys from ${name}` : 'all keys';
+  // No key is empty, so a permission for all keys begins at the byte 0.
+  return from && from !== 'AA' ? `keys from ${name}` : 'all keys';
 }
 
 /**

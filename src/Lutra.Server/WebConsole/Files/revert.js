@@ -5,10 +5,10 @@ import { encode, field, shellWord, show } from './bytes.js';
 import { changeOf, renderChanges } from './difference.js';
 import { ask, h, tell } from './dom.js';
 import { count, counted } from './format.js';
-import { isLockEntry } from './locks.js';
+import { describeLocks, isLockEntry, lockOf } from './locks.js';
 import { describeRange } from './ranges.js';
 
-const namesShown = 3;
+const namesShown = 10;
 const changesShown = 1000;
 const plannedPagesMax = 20;
 
@@ -20,6 +20,7 @@ const sentences = {
   changed_since: keys => `Refuse ${keys} that changed since`,
   lease_ended: keys => `Skip ${keys} whose lease has ended`,
   owned: keys => `Leave ${keys} with a lease alone`,
+  lock: keys => `Leave ${keys} of locks alone, so their holders keep them`,
   state_machine: keys => `Leave out ${keys} of a state machine`,
 };
 
@@ -56,8 +57,9 @@ async function reverse({ verb, title, range, query, note }) {
   const isLimited = Object.keys(range).length > 0;
   const lines = [
     !plan.isWhole && `Of the first ${counted(plan.keys, 'key')}:`,
-    ...Object.entries(plan.actions).map(([action, { keys, names }]) =>
-      [h('strong', {}, sentences[action](counted(keys, 'key'))), ': ', h('bdi', {}, names.join(', ')), keys > names.length && ', …']),
+    ...Object.entries(plan.actions).map(([action, counts]) =>
+      [h('strong', {}, sentences[action](counted(counts.keys, 'key'))), ': ', h('bdi', {}, namesOf(counts))]),
+    describeLocks(plan.freed),
     machineAdvice(plan),
     note,
     isLimited && h('bdi', {}, `This is limited to ${describeRange(range)}.`),
@@ -79,6 +81,7 @@ async function reverse({ verb, title, range, query, note }) {
     content: plan.changes.length > 0 && renderChanges(plan.changes),
     fields: ended || !plan.isWhole ? [{ name: 'leases', label: 'Keys whose lease has ended', options: [['false', 'Skip them'], ['true', 'Restore them without a lease']] }] : [],
     button: verb,
+    isStoppable: plan.pages > 1,
     action: async ({ leases }) => {
       hasBegun = true;
       // A revert writes no more than its plan covered.
@@ -98,14 +101,16 @@ async function reverse({ verb, title, range, query, note }) {
 
 /** Requests pages while `goesOn` agrees, and counts their actions. */
 async function run(route, query, goesOn) {
-  const tally = { actions: {}, changes: [], keys: 0, pages: 0, to: query.to_revision ?? query.revision - 1 };
+  const tally = { actions: {}, changes: [], freed: [], keys: 0, pages: 0, to: query.to_revision ?? query.revision - 1 };
   let page;
   do {
     const { changes, differences, revision, next } = await change('POST', route, undefined, { ...query, page });
     const steps = changes ?? differences;
     for (const step of steps) {
-      const action = step.state_machine ? 'state_machine' : isOwned(step) ? 'owned' : step.undo ?? step.action;
       const kv = step.kv ?? step.after ?? step.before;
+      const action = step.state_machine ? 'state_machine' : isOwned(step) ? ownerOf(kv) : step.undo ?? step.action;
+      if (action === 'delete' && isLockEntry(kv))
+        tally.freed.push(lockOf(field(kv, 'key')));
       tally.machine ??= step.state_machine;
       if (['restore', 'delete'].includes(action) && tally.changes.length < changesShown)
         tally.changes.push(reversalOf(step));
@@ -124,6 +129,10 @@ async function run(route, query, goesOn) {
 /** The node reports the keys that a revert leaves to their owners as changed since. */
 const isOwned = ({ action, before, after }) => action === 'changed_since' && ((after?.lease ?? '0') !== '0' || isLockEntry(before));
 
+const ownerOf = kv => isLockEntry(kv) ? 'lock' : 'owned';
+
+const namesOf = ({ keys, names } = { names: [] }) => names.join(', ') + (keys > names.length ? ', …' : '');
+
 /** A step describes the change that it takes back. */
 const reversalOf = ({ type, kv, previous, before, after }) =>
   kv ? changeOf(type === 'put' ? kv : undefined, previous) : changeOf(after, before);
@@ -137,9 +146,10 @@ function summary(tally) {
   return [
     [keys('restore', 'restore_without_lease', 'delete'), 'Reverted', '.'],
     [keys('already_undone'), 'Kept', ', already as before.'],
-    [keys('changed_since'), 'Refused', ' that changed since.'],
-    [keys('lease_ended'), 'Skipped', ' whose lease has ended.'],
-    [keys('owned'), 'Left', ' with a lease alone.'],
+    [keys('changed_since'), 'Refused', ` that changed since: ${namesOf(actions.changed_since)}.`],
+    [keys('lease_ended'), 'Skipped', ` whose lease has ended: ${namesOf(actions.lease_ended)}.`],
+    [keys('owned'), 'Left', ` with a lease alone: ${namesOf(actions.owned)}.`],
+    [keys('lock'), 'Left', ` of locks alone: ${namesOf(actions.lock)}.`],
     [keys('state_machine'), 'Left out', ` of a state machine. ${machineAdvice(tally)}`],
   ].filter(([number]) => number > 0).map(([number, verb, rest]) => `${verb} ${counted(number, 'key')}${rest}`).join(' ');
 }

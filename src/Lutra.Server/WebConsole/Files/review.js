@@ -1,8 +1,9 @@
 // Asks the node to review a change, with the same code as the command line. A mistake stops the write until the user allows it.
 
 import { call, send } from './api.js';
-import { encode, field, startsWith, toUrl } from './bytes.js';
+import { encode, field, toUrl } from './bytes.js';
 import { ask, h } from './dom.js';
+import { isEncrypted } from './secrets.js';
 
 /**
  * @import { Caller } from './api.js'
@@ -12,15 +13,11 @@ import { ask, h } from './dom.js';
  * @typedef {{ kind: string, text: string }} Mistake
  */
 
-const secretMarker = encode('lutra:jwe:');
 const lenient = new TextDecoder();
 
 // More keys are data, and no settings.
 const settingsMax = 16_384;
 const secretsAtOnce = 100;
-
-/** @type {(value?: Bytes) => value is Bytes} */
-const isEncrypted = value => value !== undefined && startsWith(value, secretMarker);
 
 /** @type {(key: Bytes, value: Bytes) => object} A review needs no plain value. */
 const describe = (key, value) => ({ name: lenient.decode(key), secret: isEncrypted(value) ? lenient.decode(value) : undefined });
@@ -45,7 +42,7 @@ export async function reviewImport(caller, changes, unchanged, kept) {
   const whole = changes.length + unchanged.length <= settingsMax && bodyOf(changes, unchanged, kept.slice(0, settingsMax));
   if (whole && encode(whole).length <= 2 * caller.request_bytes)
     return review(whole);
-  const secrets = changes.filter(({ before, after }) => isEncrypted(before) || isEncrypted(after));
+  const secrets = changes.filter(({ before, after }) => isEncrypted(before ?? '') || isEncrypted(after ?? ''));
   const mistakes = [];
   for (let at = 0; at < secrets.length; at += secretsAtOnce)
     mistakes.push(...await review(bodyOf(secrets.slice(at, at + secretsAtOnce))));

@@ -33,7 +33,7 @@ export class Search {
    */
   constructor(caller, text, signal, onRender) {
     this.caller = caller;
-    this.text = text;
+    this.text = text.trim() || text;
     this.signal = signal;
     this.onRender = onRender;
     this.#renderList('Searching …');
@@ -69,12 +69,13 @@ export class Search {
   async #readResults() {
     const found = this.#found;
     const all = [...found.keys()];
+    const query = { contains: this.text };
     while (all.length > 0) {
       const keys = all.splice(0, pageEntries);
       /** @type {KeyEntry[]} */
-      const entries = await call('POST', 'console/entries', { json: keys, isRead: true, signal: this.signal });
-      const existing = new Set(entries.map(entry => entry.key));
-      keys.filter(key => !existing.has(key)).forEach(key => found.delete(key));
+      const entries = await call('POST', 'console/entries', { query, json: keys, isRead: true, signal: this.signal });
+      const matching = new Set(entries.map(entry => entry.key));
+      keys.filter(key => !matching.has(key)).forEach(key => found.delete(key));
       entries.forEach(entry => found.set(entry.key, entry));
     }
     this.#render();
@@ -84,7 +85,7 @@ export class Search {
     const isComplete = this.#last?.isComplete;
     if (this.#found.size > 0)
       return `${isComplete ? '' : 'The first '}${counted(this.#found.size, 'key')} with "${this.text}"`;
-    return isComplete ? `No key or value contains "${this.text}".` : `Stopped before "${this.text}" was found.`;
+    return isComplete ? `No key or value contains "${this.text}".` : `None of the keys searched so far contains "${this.text}".`;
   }
 
   /** @param {number} scanned */
@@ -114,7 +115,7 @@ export class Search {
       h('p', { class: 'soft', role: 'status' }, state),
       h('small', {}, above),
       h('ul', { class: 'tree flat' }, [...this.#found.values()].map(entry =>
-        h('li', { 'data-key': urlOf(entry.key) }, keyLink(entry, 0, { href: dataAddress(urlOf(entry.key)) })))),
+        h('li', { 'data-key': urlOf(entry.key) }, keyLink(entry, 0, { href: dataAddress(urlOf(entry.key)) }, this.text)))),
       below);
     this.onRender();
   }

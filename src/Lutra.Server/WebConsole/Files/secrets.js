@@ -29,8 +29,10 @@ const isHarmless = (key, value) => value.length <= 'false'.length
 /** Whether the value is a secret or contains one. Takes text or bytes. */
 export const isSecret = (key, value) => !isHarmless(key, value) && (isSecretName(key) || secretContent.test(textOf(value)));
 
+export const isEncrypted = value => textOf(value.slice(0, marker.length)) === marker;
+
 /** What stands for a secret. It tells an encrypted one from a plain one, which may be a mistake. */
-export const maskOf = value => textOf(value.slice(0, marker.length)) === marker ? '(encrypted)' : mask;
+export const maskOf = value => isEncrypted(value) ? '(encrypted)' : mask;
 
 /** The beginning of a value for a table. */
 export function preview(key, value) {

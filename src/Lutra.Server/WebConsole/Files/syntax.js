@@ -7,7 +7,7 @@ import { jsonFault, withoutExtensions } from './json.js';
 
 export const languageNames = { json: 'JSON', yaml: 'YAML', text: 'Text' };
 
-const checkDeadlineMillis = 10_000;
+const checkPatienceMillis = 10_000;
 
 /**
  * Judges by the key's name, or else by the first text that looks like a language.
@@ -40,6 +40,6 @@ export function languageOf(key, ...texts) {
 export async function faultOf(language, text) {
   if (language !== 'yaml')
     return language === 'json' ? jsonFault(withoutExtensions(text)) : null;
-  const checked = call('POST', 'console/yaml', { body: new Blob([text]), isRead: true, deadlineMillis: checkDeadlineMillis });
+  const checked = call('POST', 'console/yaml', { body: new Blob([text]), isRead: true, patienceMillis: checkPatienceMillis });
   return checked.then(({ fault }) => fault ?? null, () => null);
 }

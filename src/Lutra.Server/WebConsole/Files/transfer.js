@@ -4,7 +4,7 @@ import { call, change, get, isProblem, send } from './api.js';
 import { decode, encode, field, fromBase64, show, startsWith, toBase64, toUrl, urlOf } from './bytes.js';
 import { describeChanges, renderChanges } from './difference.js';
 import { ask, download, fill, h, tell, withProgress } from './dom.js';
-import { batchesOf, commonFolder, parseExportedDocument, piecesOf, planImport } from './exports.js';
+import { batchesOf, exportName, parseExportedDocument, piecesOf, planImport, sourceFolder } from './exports.js';
 import { count, counted, messageOf, size } from './format.js';
 import { kindsOf, planDocument, renderNotes, requireAllowed, reviewImport } from './review.js';
 
@@ -29,7 +29,7 @@ const folderBytesMax = 128 * 1024 * 1024;
 const fileBytesMax = 3 * folderBytesMax;
 
 // As many as `lutra apply` takes.
-const documentKeysMax = 4096;
+export const documentKeysMax = 4096;
 
 /** @type {(keys: number, bytes: number) => void} */
 function checkSize(keys, bytes) {
@@ -50,7 +50,7 @@ const readFolder = (prefix, revision) => withProgress(async report => {
   let bytes = 0;
   while (true) {
     /** @type {{ keys: KeyBody[], count: number, more: boolean, revision: number }} */
-    const page = await get('keys', query);
+    const page = await get('console/page', query);
     query.revision ??= page.revision;
     for (const body of page.keys) {
       const pair = { key: field(body, 'key'), value: field(body, 'value') };
@@ -75,7 +75,7 @@ export async function exportFolder(prefix, format) {
   checkSize(keys, 0);
   const asDocument = format === 'document' && keys <= documentKeysMax && await readDocument(prefix, revision);
   const { parts, written, leftOut } = asDocument || await readLines(prefix, revision);
-  const name = `${folder.split('/').filter(Boolean).join('-') || 'keys'}.${asDocument ? 'json' : 'jsonl'}`;
+  const name = `${exportName(folder)}.${asDocument ? 'json' : 'jsonl'}`;
   download(name, new Blob(parts));
   tell(`Exported ${counted(written, 'stored key')} to ${name}${leftOut > 0 ? `, without ${counted(leftOut, 'key')} of locks` : ''}.`);
 }
@@ -148,7 +148,7 @@ export async function importFile(caller, prefix, file) {
   const read = lines ?? (fitsRequest ? await parseDocument(folder, text) : null) ?? parseExportedDocument(folder, text);
   if (read.length === 0)
     throw new Error([`${file.name} has no keys to import.`, ...remarks].join(' '));
-  const pairs = await moveInto(prefix, read);
+  const pairs = await moveInto(prefix, read, file.name);
   return pairs ? confirmImport(prefix, file, await planBatches(caller, prefix, pairs, remarks)) : undefined;
 }
 
@@ -164,7 +164,7 @@ async function planSettings(prefix, body) {
     const { changes, mistakes, tag } = await planDocument(prefix, body, { prune });
     const query = { prefix, prune, allow: kindsOf(mistakes) };
     const write = async () => {
-      const { revision } = await call('PUT', 'config/', { body, query, headers: { 'If-Match': tag } }).catch(fault => {
+      const { revision } = await call('PUT', 'config/', { body, query, headers: { 'If-Match': tag }, isRepeatable: true }).catch(fault => {
         throw fault.status === 412 ? new Error('The folder has just changed, so nothing was saved. Import the file again.') : fault;
       });
       tell(`The import made ${counted(changes.length, 'change')}.`);
@@ -241,6 +241,7 @@ async function confirmImport(prefix, file, { keeping, pruning }) {
     text: others > 0 && h('label', {}, deletes, ` Also delete the ${counted(others, 'key')} that the file lacks`),
     content: [preview, progress],
     button: 'Save',
+    isStoppable: pruning.revisions > 1,
     action: async () => {
       if (!writing)
         await requireAllowed(chosen().mistakes);
@@ -311,11 +312,12 @@ async function parseDocument(prefix, body) {
  * Lines have whole keys. If they are those of another folder, this asks which part of them to replace; null if the user cancels.
  * @param {Bytes} prefix
  * @param {Pair[]} pairs
+ * @param {string} fileName
  */
-async function moveInto(prefix, pairs) {
+async function moveInto(prefix, pairs, fileName) {
   if (pairs.every(({ key }) => startsWith(key, prefix)))
     return pairs;
-  let old = commonFolder(pairs);
+  let old = encode(sourceFolder(pairs, fileName, decode(prefix) ?? ''));
   const isChosen = await ask({
     title: 'The file has keys of another folder',
     text: `Its first key is ${show(pairs[0].key)}. The next step shows what would change.`,
@@ -350,7 +352,8 @@ async function writeBatches(batches, progress, signal) {
     }
   } catch (fault) {
     progress.textContent = '';
-    throw new Error(`${messageOf(fault)} ${count(done)} of ${total} were made. Import the file again to finish.`, { cause: fault });
+    const made = `At least ${count(done)} of ${total} were made.`;
+    throw new Error(`${messageOf(fault)} ${made} Import the file again to finish.`, { cause: fault });
   }
   tell(`The import made ${total}.`);
   return revisions.length === 1 ? revisions[0] : undefined;

@@ -1,12 +1,13 @@
 // The keys as a tree of folders, each of which is read when it is opened.
 
+import { whenSteady } from './aim.js';
 import { get } from './api.js';
-import { areEqual, fromBase64, headOf, show, startsWith, toBase64, toUrl, urlOf } from './bytes.js';
+import { areEqual, encode, fromBase64, headOf, show, startsWith, toBase64, toUrl, urlOf } from './bytes.js';
 import { actionButton, attempt, h, update } from './dom.js';
 import { isDocumentPrefix } from './folder.js';
 import { count, size } from './format.js';
 import { describeRange, rangeOf } from './ranges.js';
-import { isSecret, maskOf } from './secrets.js';
+import { isEncrypted, isSecret, isSecretName, maskOf } from './secrets.js';
 
 /**
  * @import { Bytes } from './bytes.js'
@@ -195,8 +196,11 @@ class Folder {
       items.push(note(actionButton('Show more', () => this.#showFrom(this.#start, this.#limit + pageEntries))));
     if (items.length === 0)
       items.push(note(this.range.prefix_base64 === '' ? 'The store is empty. Add a key, or: lutra put name otter' : 'No keys'));
-    place(this.group, items);
-    this.tree.onRender();
+    const moves = items.length !== this.group.children.length || items.some((item, at) => !item.isEqualNode(this.group.children[at]));
+    whenSteady(this.group, () => {
+      place(this.group, items);
+      this.tree.onRender();
+    }, moves && this.#isRead);
   }
 
   /** @param {{ folder: string, keys: number }} entry */
@@ -242,13 +246,22 @@ function place(group, items) {
  * @param {KeyEntry} entry
  * @param {number} prefixLength
  * @param {{ href: string, tabindex?: number }} attributes
+ * @param {string} [sought] The text of a search.
  */
-export function keyLink(entry, prefixLength, attributes) {
+export function keyLink(entry, prefixLength, attributes, sought = '') {
   const key = fromBase64(entry.key);
   const preview = fromBase64(entry.preview);
   const value = preview.length < entry.size ? headOf(preview, preview.length - 1) : preview;
+  // The node has masked the secrets within a match.
+  const isMasked = isSecret(key, value) && (entry.match === undefined || isSecretName(key) || isEncrypted(value));
   return h('a', { class: 'row', title: show(key), ...attributes },
-    h('bdi', { class: 'name' }, show(key.subarray(prefixLength)) || '(the folder itself)'),
-    h('bdi', { class: 'preview' }, isSecret(key, value) ? maskOf(value) : show(value)),
+    h('bdi', { class: 'name' }, marked(show(key.subarray(prefixLength)) || '(the folder itself)', sought)),
+    h('bdi', { class: 'preview' }, isMasked ? maskOf(value) : marked(show(entry.match ? encode(entry.match) : value), sought)),
     h('span', { class: 'count' }, size(entry.size)));
+}
+
+/** @type {(text: string, sought: string) => unknown} */
+function marked(text, sought) {
+  const parts = sought ? text.split(new RegExp(`(${sought.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')})`, 'iu')) : [text];
+  return parts.map((part, at) => at % 2 ? h('mark', {}, part) : part);
 }

@@ -29,8 +29,8 @@ public sealed class CallMatrixTests(MatrixNode node) : IClassFixture<MatrixNode>
             var admitted = new List<MatrixCall>();
             File.Delete(node.Node.Options.AccessLog!);
 
-            // Disabling authentication ends the tokens, so it comes last in each API.
-            foreach (var calls in MatrixCall.All.GroupBy(call => call.Api))
+            // Disabling authentication ends the tokens, so it comes last in each API. Signing out gets a token of its own.
+            foreach (var calls in MatrixCall.All.GroupBy(call => (call.Api, call.Name == "POST /console/sign-out")))
             {
                 using var http = await node.ConnectAsync(listener, caller);
                 foreach (var call in calls.OrderBy(call => call.Name.EndsWith("disable", StringComparison.OrdinalIgnoreCase)))

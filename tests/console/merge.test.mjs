@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { decode } from '../../src/Lutra.Server/WebConsole/Files/bytes.js';
+import { parseExportedDocument } from '../../src/Lutra.Server/WebConsole/Files/exports.js';
+import { documentOf, merge } from '../../src/Lutra.Server/WebConsole/Files/merge.js';
+
+const settings = object => new Map(Object.entries(object));
+
+test('a draft changes only its own keys, and asks about those that others have changed differently', () => {
+  const base = settings({ mine: '1', theirs: '1', dropped: '1', expired: '1', both: '1', alike: '1' });
+  const draft = settings({ mine: '2', theirs: '1', expired: '1', both: '2', alike: '2', added: '' });
+  const current = settings({ mine: '1', theirs: '3', dropped: '1', both: '3', alike: '2', new: '3' });
+  for (const keepsMine of [false, true]) {
+    const asked = [];
+    const merged = merge(base, draft, current, path => asked.push(path) && keepsMine);
+    assert.deepEqual(asked, ['both']);
+    assert.deepEqual(Object.fromEntries(merged), { mine: '2', theirs: '3', both: keepsMine ? '2' : '3', alike: '2', new: '3', added: '' });
+  }
+});
+
+test('a joined document has exactly its keys', () => {
+  const keys = new Map([['a', '1'], ['a/b', '2'], ['c%2Fd', '3'], ['e//f', ''], ['__proto__/x', '4'], ['', '5'], ['toJSON', '6']]);
+  assert.deepEqual(new Map(parseExportedDocument('', documentOf(keys)).map(({ key, value }) => [decode(key), decode(value)])), keys);
+});
