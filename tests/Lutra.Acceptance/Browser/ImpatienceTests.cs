@@ -161,9 +161,11 @@ public sealed class ImpatienceTests : IAsyncLifetime
         await Expect(console.Text("Saved.")).ToBeVisibleAsync();
         Assert.Equal(["3", "4", "2"], await cluster.Client.ListAsync("shop/").Select(key => key.Text()).ToListAsync());
 
+        await Poll.UntilAsync(async () =>
+            (await console.Field("The folder as JSON").ContentAsync()).Contains("during", StringComparison.Ordinal));
         await console.Field("The folder as JSON").FillAsync("""{"mine": "5"}""");
         await console.ClickAsync("Review and save …");
-        await RepeatAsync("Save", "**/config/*");
+        await RepeatAsync("Save", "**/config/*prune=*");
         await console.ClickAsync("Rename …");
         await console.Field("To").FillAsync("store");
         await console.ClickAsync("Next");
