@@ -275,7 +275,8 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
 
         var removed = Data.Keys.Except(data.Keys, StringComparer.OrdinalIgnoreCase);
         string[] changed = [.. data.Where(each => isFirst || !Data.Contains(each)).Select(each => each.Key), .. removed];
-        return changed.Length > 0 && trial?.FaultOf(this, data, changed) is { } fault ? new(LutraError.InvalidArgument, fault) : null;
+        var fault = changed.Length > 0 ? trial?.FaultOf(this, data, changed, isRunning: !isFirst) : null;
+        return fault is null ? null : new(LutraError.InvalidArgument, fault);
     }
 
     private LutraException CannotStart(LutraException refusal, string remedy) =>

@@ -7,76 +7,68 @@ namespace Lutra.Extensions.Hosting.Configuration;
 /// <summary>Creates and validates the options of one type from the configuration, without touching those that the host has cached.</summary>
 internal abstract class OptionsProbe
 {
+    public abstract string TypeName { get; }
+
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(Typed<>))]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Options are classes, which share their native code.")]
     [UnconditionalSuppressMessage("Trimming", "IL2055", Justification = "The application's use of the options keeps their constructor.")]
     [UnconditionalSuppressMessage("Trimming", "IL2071", Justification = "The same.")]
     public static OptionsProbe Of(Type options) => (OptionsProbe)Activator.CreateInstance(typeof(Typed<>).MakeGenericType(options))!;
 
-    /// <summary>For each name of the options, an action that throws if they refuse the configuration.</summary>
-    public abstract IEnumerable<(string Options, Action Create)> Factories(IServiceProvider scope, IEnumerable<ServiceDescriptor> all);
+    /// <summary>The names under which the options are bound to the configuration.</summary>
+    public abstract IEnumerable<string> NamesIn(IServiceProvider scope);
 
-    protected abstract object NewMonitor(IServiceProvider scope);
+    /// <summary>Throws if the options refuse the configuration.</summary>
+    public abstract object Create(TrialServices services, string name);
 
-    protected abstract object NewSnapshot(IServiceProvider scope);
+    /// <summary>An object that serves as each of the interfaces through which a service takes these options.</summary>
+    /// <param name="kind">The generic definition of the interface that is asked for.</param>
+    public abstract object AccessorFor(TrialServices services, Type kind);
 
     private sealed class Typed<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T> : OptionsProbe
         where T : class
     {
-        public override IEnumerable<(string Options, Action Create)> Factories(IServiceProvider scope, IEnumerable<ServiceDescriptor> all)
+        public override string TypeName => typeof(T).Name;
+
+        public override IEnumerable<string> NamesIn(IServiceProvider scope) =>
+            scope.GetServices<IOptionsChangeTokenSource<T>>().Select(source => source.Name ?? "").Distinct();
+
+        public override T Create(TrialServices services, string name)
         {
-            var validators = all.Where(each => each.ServiceType == typeof(IValidateOptions<T>) && !each.IsKeyedService).ToArray();
-            foreach (var name in scope.GetServices<IOptionsChangeTokenSource<T>>().Select(source => source.Name ?? "").Distinct())
-                yield return ($"{typeof(T).Name}{(name.Length > 0 ? $" '{name}'" : "")}", () => Create(scope, name, validators));
+            var factory = services.Scope.GetRequiredService<IOptionsFactory<T>>();
+            if (factory.GetType() == typeof(OptionsFactory<T>))
+            {
+                factory = new OptionsFactory<T>(
+                    services.All<IConfigureOptions<T>>(), services.All<IPostConfigureOptions<T>>(), services.All<IValidateOptions<T>>());
+            }
+
+            return factory.Create(name);
         }
 
-        protected override object NewMonitor(IServiceProvider scope) => new OptionsMonitor<T>(FactoryOf(scope), [], new OptionsCache<T>());
-
-        protected override object NewSnapshot(IServiceProvider scope) => new OptionsManager<T>(FactoryOf(scope));
-
-        private static IOptionsFactory<T> FactoryOf(IServiceProvider scope) => scope.GetRequiredService<IOptionsFactory<T>>();
-
-        private static void Create(IServiceProvider scope, string name, ServiceDescriptor[] validators)
+        public override object AccessorFor(TrialServices services, Type kind)
         {
-            // The host's validators see other options as they were before the change. After a reload or a restart, they see the new ones.
-            var options = FactoryOf(scope).Create(name);
-            foreach (var validator in validators.Select(each => new NewOptions(scope).CreateIfItTakesAny(each)))
-            {
-                if ((validator as IValidateOptions<T>)?.Validate(name, options) is { Failed: true } result)
-                    throw new OptionsValidationException(name, typeof(T), result.Failures);
-            }
+            var scope = services.Scope;
+            if (!services.IsRunning || kind == typeof(IOptionsSnapshot<>))
+                return new Accessor<T>(name => Create(services, name));
+            return new Accessor<T>(name => OptionsTrial.Outside(() => kind == typeof(IOptions<>)
+                ? scope.GetRequiredService<IOptions<T>>().Value
+                : scope.GetRequiredService<IOptionsMonitor<T>>().Get(name)));
         }
     }
 
-    /// <summary>The host's services, except that all options are created anew.</summary>
-    private sealed class NewOptions(IServiceProvider scope) : IServiceProvider
+    private sealed class Accessor<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T>(
+        Func<string, T> create) : IOptionsSnapshot<T>, IOptionsMonitor<T>
+        where T : class
     {
-        private bool hasGivenOptions;
+        // It also turns options that depend on themselves into an exception.
+        private readonly OptionsCache<T> cache = new();
 
-        public object? CreateIfItTakesAny(ServiceDescriptor service)
-        {
-            try
-            {
-                var created = service.ImplementationType is { } type
-                    ? ActivatorUtilities.CreateInstance(this, type)
-                    : service.ImplementationFactory?.Invoke(this);
-                return hasGivenOptions ? created : null;
-            }
-            catch (InvalidOperationException)
-            {
-                // It needs a keyed service, or options that cannot be bound and so fail by themselves.
-                return null;
-            }
-        }
+        public T Value => Get(name: null);
 
-        public object? GetService(Type serviceType)
-        {
-            var kind = serviceType.IsConstructedGenericType ? serviceType.GetGenericTypeDefinition() : null;
-            if (kind != typeof(IOptionsMonitor<>) && kind != typeof(IOptions<>) && kind != typeof(IOptionsSnapshot<>))
-                return scope.GetService(serviceType);
-            hasGivenOptions = true;
-            var probe = Of(serviceType.GenericTypeArguments[0]);
-            return kind == typeof(IOptionsMonitor<>) ? probe.NewMonitor(scope) : probe.NewSnapshot(scope);
-        }
+        public T CurrentValue => Value;
+
+        public T Get(string? name) => cache.GetOrAdd(name, () => create(name ?? ""));
+
+        public IDisposable? OnChange(Action<T, string?> listener) => null;
     }
 }

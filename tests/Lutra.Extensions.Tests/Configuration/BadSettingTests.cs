@@ -72,6 +72,25 @@ public sealed class BadSettingTests(RunningStore running) : IDisposable
         await Poll.UntilAsync(() => ShopOf(host).Max == 60);
     }
 
+    [Fact]
+    public async Task Options_that_are_derived_from_others_are_tried_too()
+    {
+        await store.ApplySettingsAsync(prefix, """{ "Shop": { "Max": 100 }, "Half": { "Size": -1 } }""");
+        var host = await StartAsync();
+        await SetAsync("Shop/Max", "1");
+        Assert.Contains("'Shop:Max' fails the validation of Cart 'half'.", await UntilAsync(host, HealthStatus.Degraded));
+    }
+
+    [Fact]
+    public async Task Options_that_are_first_read_for_a_trial_do_not_keep_its_settings()
+    {
+        await SetAsync("Eu/Max", "100");
+        var host = await StartAsync();
+        await store.ApplySettingsAsync(prefix, """{ "Shop": { "Max": 500 }, "Gift": { "Size": 400 } }""");
+        await UntilAsync(host, HealthStatus.Degraded);
+        Assert.Equal(1, host.Services.GetRequiredService<IOptions<Shop>>().Value.Max);
+    }
+
     [Theory]
     [InlineData("Order/Rates/eu")]
     [InlineData("Order/Steps/0")]
@@ -266,6 +285,9 @@ public sealed class BadSettingTests(RunningStore running) : IDisposable
         builder.Services.AddOptions<Cart>().BindConfiguration("Cart")
             .Validate<IOptionsMonitor<Shop>>((cart, shop) => cart.Size == 0 || cart.Size <= shop.CurrentValue.Max);
         builder.Services.AddSingleton<IValidateOptions<Cart>, GiftRule>().AddOptions<Cart>("gift").BindConfiguration("Gift");
+        builder.Services.AddOptions<Cart>("half").BindConfiguration("Half")
+            .PostConfigure<IOptionsMonitor<Shop>>((cart, shop) => cart.Size = cart.Size < 0 ? shop.CurrentValue.Max / 2 : 1)
+            .Validate(cart => cart.Size > 0);
         builder.Services.AddOptions<Unused>().BindConfiguration("Unused").Validate(_ => false);
         builder.Services.AddHealthChecks().AddLutra(timeout: TimeSpan.FromMinutes(1));
         hosts.Add(builder.Build());

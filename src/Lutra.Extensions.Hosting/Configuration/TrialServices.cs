@@ -1,0 +1,54 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+
+namespace Lutra.Extensions.Hosting.Configuration;
+
+/// <summary>
+/// The host's services for one trial of options that are configured or validated with other options. The host's own caches would show
+/// only the old values of those, or keep new ones that are then refused.
+/// </summary>
+/// <param name="isRunning">Whether the other options keep their values, as they may during a reload, or are new, as after a restart.</param>
+internal sealed class TrialServices(IServiceProvider scope, ILookup<Type, ServiceDescriptor> registered, bool isRunning) : IServiceProvider
+{
+    private static readonly Type[] Accessors = [typeof(IOptions<>), typeof(IOptionsMonitor<>), typeof(IOptionsSnapshot<>)];
+
+    private readonly Dictionary<Type, object> accessors = [];
+
+    public IServiceProvider Scope => scope;
+
+    public bool IsRunning => isRunning;
+
+    public object? GetService(Type serviceType)
+    {
+        if (!IsAccessor(serviceType))
+            return scope.GetService(serviceType);
+        if (!accessors.TryGetValue(serviceType, out var accessor))
+        {
+            var probe = OptionsProbe.Of(serviceType.GenericTypeArguments[0]);
+            accessors[serviceType] = accessor = probe.AccessorFor(this, serviceType.GetGenericTypeDefinition());
+        }
+
+        return accessor;
+    }
+
+    /// <summary>The host's services of a type. Those that may take options are created again, with the options of this trial.</summary>
+    public IEnumerable<T> All<T>()
+    {
+        // Open generic registrations would mix with these in an unknown order.
+        var (own, described) = (OptionsTrial.Outside(() => scope.GetServices<T>().ToArray()), registered[typeof(T)].ToArray());
+        return own.Length == described.Length ? [.. own.Zip(described, (service, each) => (T?)CreateAgain(each) ?? service)] : own;
+    }
+
+    private static bool IsAccessor(Type type) => type.IsConstructedGenericType && Accessors.Contains(type.GetGenericTypeDefinition());
+
+    private object? CreateAgain(ServiceDescriptor service)
+    {
+        if (service.ImplementationType is not { } type)
+            return service.Lifetime == ServiceLifetime.Transient ? service.ImplementationFactory?.Invoke(this) : null;
+        var parameters = type.GetConstructors().SelectMany(constructor => constructor.GetParameters()).ToArray();
+        return Array.Exists(parameters, each => IsAccessor(each.ParameterType))
+            && !Array.Exists(parameters, each => each.IsDefined(typeof(FromKeyedServicesAttribute), inherit: false))
+            ? ActivatorUtilities.CreateInstance(this, type)
+            : null;
+    }
+}
