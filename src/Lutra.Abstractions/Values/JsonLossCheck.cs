@@ -1,6 +1,9 @@
 using System.Collections;
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Lutra.Abstractions.Values;
@@ -30,11 +33,40 @@ internal static class JsonLossCheck
         if (doubts.Length > 0 || MayLackConstructor(contract)
             || contract.Properties.Any(each => JsonMembers.HasTrimmedField(each, contract)))
             contract.OnSerializing += value => Compare(value, reading.GetTypeInfo(contract.Type), doubts);
+        foreach (var property in contract.Properties.Where(each => MayBeOmitted(each, contract)))
+            contract.OnSerializing += OmissionCheck(property, contract.Type, reading);
 
         // Nothing is lost with a computed property, whatever it returns.
         foreach (var property in contract.Properties.Where(each => !JsonMembers.IsRestored(each, contract) && !each.IsExtensionData))
             property.Get = null;
     }
+
+    private static bool MayBeOmitted(JsonPropertyInfo property, JsonTypeInfo contract) =>
+        (property.ShouldSerialize is not null || contract.Options.DefaultIgnoreCondition != JsonIgnoreCondition.Never)
+        && JsonMembers.IsRestored(property, contract) && !property.IsExtensionData
+        && !(property.AttributeProvider is MemberInfo member && JsonMembers.IsIgnored(member));
+
+    /// <summary>A null or zero that is not written comes back as the property's initial value. One object shows what that is.</summary>
+    private static Action<object> OmissionCheck(JsonPropertyInfo property, Type type, JsonSerializerOptions reading)
+    {
+        var isHarmless = false;
+        return owner =>
+        {
+            if (isHarmless || !IsDefault(property.Get!(owner), property.PropertyType))
+                return;
+            isHarmless = IsDefault(property.Get(CopyOf(owner, reading.GetTypeInfo(type))), property.PropertyType);
+            if (!isHarmless)
+            {
+                throw new JsonException(
+                    $"{type.Name}.{property.Name} would be lost, because JSON omits its default value and it begins with another. "
+                    + "Mark it [JsonIgnore(Condition = JsonIgnoreCondition.Never)].");
+            }
+        };
+    }
+
+    [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = "A value of the type exists, and no constructor is called.")]
+    private static bool IsDefault(object? value, Type type) =>
+        value is null || (type.IsValueType && type == value.GetType() && value.Equals(RuntimeHelpers.GetUninitializedObject(type)));
 
     private static bool IsLazy(Type type) => type.IsGenericType && type.GetGenericTypeDefinition() == typeof(Lazy<>);
 

@@ -96,9 +96,41 @@ public sealed partial class LosslessJsonTests(RunningStore running)
             + """ "First":{"Sku":"y","Count":1,"Note":4},"Last":{"Sku":"x","Count":1,"Gift":3}}"""[1..],
             await TextAsync());
 
-        var unclear = await Assert.ThrowsAsync<JsonException>(async () => await store.UpdateJsonAsync<Board>(
-            key, old => old! with { Open = [old.Open[1]], Done = [.. old.Done, old.Open[0] with { Count = 0 }] }));
-        Assert.Contains("'Gift'", unclear.Message);
+        Func<Board, Board>[] unclear =
+        [
+            old => old with { Open = [old.Open[1]], Done = [.. old.Done, old.Open[0] with { Count = 0 }] },
+            old => old with { Last = null, Done = [.. old.Done, old.Last! with { Count = 0 }] },
+            old => old with { Open = [old.Open[0]], Last = old.Open[1] with { Count = 0 } },
+        ];
+        foreach (var update in unclear)
+        {
+            var refusal = await Assert.ThrowsAsync<JsonException>(async () => await store.UpdateJsonAsync<Board>(key, old => update(old!)));
+            Assert.Contains("'Gift'", refusal.Message);
+        }
+
+        await store.UpdateJsonAsync<Board>(key, old => old! with { Open = [], Done = [] });
+        await store.UpdateJsonAsync<Board>(key, old => old! with { Done = [old.Last!], Last = new("z", 1) });
+        await store.UpdateJsonAsync<Board>(key, old => old! with { First = old.First! with { Count = 2 } });
+        Assert.Equal(
+            """{"Open":[],"Done":[{"Sku":"x","Count":1,"Gift":3}],"First":{"Sku":"y","Count":2,"Note":4},"Last":{"Sku":"z","Count":1}}""",
+            await TextAsync());
+    }
+
+    [Fact]
+    public async Task Structures_are_recognized_by_their_content()
+    {
+        await store.PutAsync(key, """{"From":{"X":1,"Y":5},"To":{"X":2,"Y":6},"Via":[{"X":3,"Y":7},{"X":3,"Y":8}]}""");
+        await store.UpdateJsonAsync<Route>(key, old => old! with { From = old.To, To = old.From });
+        Assert.Equal("""{"From":{"X":2,"Y":6},"To":{"X":1,"Y":5},"Via":[{"X":3,"Y":7},{"X":3,"Y":8}]}""", await TextAsync());
+        await Assert.ThrowsAsync<JsonException>(async () => await store.UpdateJsonAsync<Route>(key, old => old! with { Via = [new(3)] }));
+    }
+
+    [Fact]
+    public async Task An_omitted_default_is_refused_only_if_it_would_come_back_as_something_else()
+    {
+        await store.PutJsonAsync(key, new Sparse());
+        Assert.Equal("""{"Retries":3}""", await TextAsync());
+        Assert.Contains("Sparse.Retries would", Assert.Throws<JsonException>(() => Do.PutJson(key, new Sparse { Retries = 0 })).Message);
     }
 
     [Fact]
@@ -177,7 +209,20 @@ public sealed partial class LosslessJsonTests(RunningStore running)
 
     private sealed record Order(List<Line> Lines, Dictionary<string, Line> ByName);
 
-    private sealed record Board(List<Line> Open, List<Line> Done, Line First, Line Last);
+    private sealed record Board(List<Line> Open, List<Line> Done, Line? First, Line? Last);
+
+    private readonly record struct Point(int X);
+
+    private sealed record Route(Point From, Point To, Point[] Via);
+
+    private sealed class Sparse
+    {
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+        public int Retries { get; set; } = 3;
+
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public string? Note { get; set; }
+    }
 
     private record Animal;
 
