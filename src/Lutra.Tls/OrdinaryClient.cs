@@ -12,8 +12,10 @@ internal static class OrdinaryClient
     /// <param name="sent">The certificates that the server sends with it.</param>
     /// <param name="authorities">The chain of the CA. If it has no root, its topmost certificates are trusted.</param>
     /// <param name="host">Null: any.</param>
+    /// <param name="isStrict">Whether the client also demands extensions that most clients do without.</param>
     public static string? FaultOf(
-        X509Certificate2 certificate, X509Certificate2Collection sent, X509Certificate2Collection authorities, string? host)
+        X509Certificate2 certificate, X509Certificate2Collection sent, X509Certificate2Collection authorities, string? host,
+        bool isStrict = true)
     {
         if (host is not (null or ['*', ..]) && !certificate.MatchesHostname(host, allowWildcards: true, allowCommonName: false))
             return $"its alternative names do not cover {host}";
@@ -21,7 +23,7 @@ internal static class OrdinaryClient
         if (roots.Length == 0)
             roots = [.. authorities.Where(ca => authorities.All(other => other.Subject != ca.Issuer))];
         return CertificateTrust.FaultOfServer(certificate, sent, [.. roots])?.TrimEnd('.')
-            ?? FaultOfExtensions(certificate, [.. roots, .. sent]);
+            ?? (isStrict ? FaultOfExtensions(certificate, [.. roots, .. sent]) : null);
     }
 
     /// <summary>What OpenSSL's strict mode demands of a chain after RFC 5280. Python uses that mode since 3.13.</summary>

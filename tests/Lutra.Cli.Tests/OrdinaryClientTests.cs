@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Lutra.Cli.Commands.Certificates;
+using Lutra.Cli.Tests.BadInput;
 using Lutra.Server;
 using Lutra.Server.Tls;
 using Lutra.Tls;
@@ -46,6 +47,20 @@ public sealed class OrdinaryClientTests : IDisposable
         await cluster.InitAsync("db1");
         PlaceChain(Middle(name == "Middle" ? extension : ""), name == "Issuing" ? extension : "", name == "Root" ? extension : "");
         await cluster.RefusesAsync($"CN={name} must be reissued with the extension {extension}");
+    }
+
+    [Fact]
+    public async Task A_CA_that_is_in_use_renews_and_adds_machines_although_it_lacks_an_extension()
+    {
+        await cluster.InitAsync("db1");
+        PlaceChain(Middle(""));
+        Assert.Contains("and so do the nodes' certificates", Unwrapped(await cluster.InitAsync("--days", "3000")));
+
+        PlaceChain(Middle(""), rootFault: "keyUsage");
+        Assert.Contains("CN=Root must be reissued", Unwrapped(await cluster.InitAsync()));
+        await cluster.InitAsync("db2");
+
+        static string Unwrapped(CommandRun run) => (run.Output + run.Errors).ReplaceLineEndings(" ");
     }
 
     [Fact]

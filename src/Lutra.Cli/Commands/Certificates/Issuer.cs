@@ -15,6 +15,8 @@ internal sealed class Issuer(Authorities authorities, DateTimeOffset now, TimeSp
 
     private const string NameConstraints = "2.5.29.30";
 
+    private readonly HashSet<string> reservations = [];
+
     public Authorities Authorities => authorities;
 
     /// <summary>The files of the certificates that were not renewed, because Lutra did not make them.</summary>
@@ -41,12 +43,14 @@ internal sealed class Issuer(Authorities authorities, DateTimeOffset now, TimeSp
             return;
         var sent = CertificateFile.All(file);
         var chain = authorities.HasCompanyCa ? CertificateFile.All(authorities.TrustedByClients) : sent;
-        var faults = Array.ConvertAll(hosts, host => OrdinaryClient.FaultOf(kept, sent, chain, host));
+        var faults = Array.ConvertAll(hosts, host => OrdinaryClient.FaultOf(kept, sent, chain, host, isStrict: false));
         if (!faults.Contains(null))
         {
             throw new IOException($"Clients refuse {file}: {faults[0]}. Replace it with a valid certificate that is followed by its "
                 + $"intermediates, or delete it to have Lutra issue one. See {Manual.CompanyCa}");
         }
+
+        NoteStrictClients(kept, sent, chain);
     }
 
     public void IssueClient(string name, string path)
@@ -55,9 +59,11 @@ internal sealed class Issuer(Authorities authorities, DateTimeOffset now, TimeSp
         Write(path, name, ca, PeriodOf(name, ca, path), days => ca.Issue(name, [], isServer: false, isClient: true, now, days));
     }
 
-    /// <summary>What the user must know about the certificates that were kept, and about a company's CA in the wrong role.</summary>
+    /// <summary>What the user must know about the certificates that were kept, and about a company's CA.</summary>
     public IEnumerable<string> Notes()
     {
+        foreach (var reservation in reservations)
+            yield return reservation;
         foreach (var file in Kept)
         {
             using var kept = CertificateFile.Leaf(file);
@@ -113,10 +119,29 @@ internal sealed class Issuer(Authorities authorities, DateTimeOffset now, TimeSp
         var issued = ca.Issue(id, named, isServer: true, isClient: false, now, validity);
         X509Certificate2Collection sent = [];
         sent.ImportFromPem(issued.CertificatePem);
-        return OrdinaryClient.FaultOf(sent[0], sent, chain, host: null) is { } fault
-            ? throw new IOException($"{file} cannot issue a certificate for {string.Join(", ", named)} that clients accept: {fault}. "
-                + $"It needs a CA for servers, followed by its valid issuers up to the root. See {Manual.CompanyCa}")
-            : issued;
+
+        // A CA that the cluster's clients accept already must not hold up a renewal, or the replacement of leaked credentials.
+        if (OrdinaryClient.FaultOf(sent[0], sent, chain, host: null, isStrict: !IsInUse(chain[0], file)) is { } fault)
+        {
+            throw new IOException($"{file} cannot issue a certificate for {string.Join(", ", named)} that clients accept: {fault}. "
+                + $"It needs a CA for servers, followed by its valid issuers up to the root. See {Manual.CompanyCa}");
+        }
+
+        NoteStrictClients(sent[0], sent, chain);
+        if (chain[0].NotAfter < now + validity)
+            reservations.Add($"{file} {CertificateFile.Expiry(chain[0])}, and so do the nodes' certificates.");
+        return issued;
+    }
+
+    private static bool IsInUse(X509Certificate2 ca, string file) =>
+        Directory.EnumerateFiles(Path.GetDirectoryName(file)!, "*.crt", new EnumerationOptions { RecurseSubdirectories = true })
+            .Select(CertificateFile.Leaf)
+            .Any(leaf => leaf is not null && leaf.Subject != ca.Subject && CertificateInUse.HasIssued(ca, leaf));
+
+    private void NoteStrictClients(X509Certificate2 certificate, X509Certificate2Collection sent, X509Certificate2Collection chain)
+    {
+        if (OrdinaryClient.FaultOf(certificate, sent, chain, host: null) is { } fault)
+            reservations.Add($"Some clients refuse the nodes' certificates: {fault}.");
     }
 
     /// <summary>Null if Lutra has made no such certificate. One that its CA has cut short counts as a year or more.</summary>
