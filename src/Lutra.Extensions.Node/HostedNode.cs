@@ -46,8 +46,8 @@ internal sealed class HostedNode : IHostedLifecycleService, IAsyncDisposable, ID
 
     public LutraNode Node => host.Node;
 
-    /// <inheritdoc cref="NodeFindings.Warnings"/>
-    public IEnumerable<string> Warnings => findings?.Warnings ?? [];
+    /// <summary>The node's <see cref="NodeFindings.Warnings"/>, and why it refuses its clients.</summary>
+    public IEnumerable<string> Warnings => (findings?.Warnings ?? []).Concat(Node.Lifecycle.Users.Refusal is { } refusal ? [refusal] : []);
 
     public async Task StartingAsync(CancellationToken cancellationToken)
     {

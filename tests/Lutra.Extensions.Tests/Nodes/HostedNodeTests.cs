@@ -66,6 +66,20 @@ public sealed class HostedNodeTests : IDisposable
     }
 
     [Fact]
+    public async Task The_health_check_says_that_a_new_node_refuses_its_clients_for_want_of_users()
+    {
+        using var replicas = new Replicas(1);
+        var services = (await replicas.StartAsync())[0].Services;
+        var node = services.GetRequiredService<LutraNode>();
+        await node.WaitUntilReadyAsync();
+        node.Lifecycle.Users.Require(new("The store is mounted", "do not mount it"));
+
+        var health = Assert.Single((await services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries).Value;
+        Assert.Equal(HealthStatus.Degraded, health.Status);
+        Assert.Contains("authentication is not enabled", health.Description, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_health_check_of_a_replica_that_restarts_without_a_majority_says_so()
     {
         using var replicas = new Replicas(2);

@@ -33,6 +33,9 @@ internal sealed class UsersGuard(NodeLifecycle lifecycle)
     /// <summary>The first demand that was made; null if the node may be open.</summary>
     public UsersDemand? Demand => Volatile.Read(ref demand);
 
+    /// <summary>Why clients are refused; null if they are not.</summary>
+    public string? Refusal => Demand is { } made && !lifecycle.Auth.IsEnabled ? made.Refusal(lifecycle.Options) : null;
+
     public void Require(UsersDemand made)
     {
         if (Interlocked.CompareExchange(ref demand, made, null) is null && lifecycle.Options.Get(OptionTable.InitialRootPassword) is null)

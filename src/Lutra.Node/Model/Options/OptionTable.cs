@@ -327,7 +327,7 @@ internal static class OptionTable
 
     public static readonly SwitchOption ClientCertAuth = new(
         "client-cert-auth", "Require client certificates signed by --trusted-ca-file")
-    { Property = "ServerTlsOptions.ClientCertificateRequired", Default = false };
+    { Property = "ServerTlsOptions.ClientCertificateRequired", Setting = "ClientCertAuth", Default = false };
 
     public static readonly TextOption ClientCrlFile = new(
         "client-crl-file", "FILE", "The revocation list (CRL) of client certificates")
