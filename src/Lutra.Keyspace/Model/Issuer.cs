@@ -4,7 +4,13 @@ namespace Lutra.Keyspace.Model;
 
 /// <summary>A source of external identities, and the roles that they have.</summary>
 /// <param name="Name">What precedes the colon in the names of its identities.</param>
-internal sealed record Issuer(string Name, IssuerSettings Settings, ImmutableArray<Binding> Bindings);
+internal sealed record Issuer(string Name, IssuerSettings Settings, ImmutableArray<Binding> Bindings)
+{
+    /// <summary>Takes the place of the issuers that a recovery has lost. It has every trust domain that no other issuer has.</summary>
+    public static readonly Issuer Lost = new("lost", new($"{IssuerSettings.SpiffeScheme}lost.invalid"), []);
+
+    public bool HasTrustDomain => Settings.IsSpiffe && Settings.Url != Lost.Settings.Url;
+}
 
 /// <summary>How the receiving node verifies an identity. Files are paths on each node. Applying the log uses none of this.</summary>
 /// <param name="Url">The claim <c>iss</c> of its tokens, or <c>spiffe://TRUST-DOMAIN</c>.</param>

@@ -22,7 +22,7 @@ internal sealed class SalvagedState
         .. AuthTable.EntriesOf(new AuthState(
             isEnabled: true, revision: 2,
             AuthState.Initial.Users.Add(AuthState.Root, new UserAccount(AuthState.Root, "", NoPassword: false, [AuthState.Root])),
-            AuthState.Initial.Roles, AuthState.Initial.Issuers, AuthState.Initial.Quotas)),
+            AuthState.Initial.Roles, AuthState.Initial.Issuers.Add(Issuer.Lost.Name, Issuer.Lost), AuthState.Initial.Quotas)),
     ];
 
     private readonly TableStore tables;

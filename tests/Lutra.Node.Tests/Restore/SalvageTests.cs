@@ -76,6 +76,7 @@ public sealed class SalvageTests
         var auth = Only.Loop!.Replica!.Keyspace.Auth;
         Assert.True(auth.IsEnabled);
         Assert.True(Assert.Single(auth.Users.Values) is { Name: "root", IsRoot: true, PasswordHash: "", NoPassword: false });
+        Assert.Equal("spiffe://lost.invalid", Assert.Single(auth.Issuers.Values).Settings.Url);
     }
 
     [Theory]

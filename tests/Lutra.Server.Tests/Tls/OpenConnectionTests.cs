@@ -89,6 +89,12 @@ public sealed class OpenConnectionTests : IDisposable
         using var authenticator = new Authenticator(new() { CertificatesNameUsers = true });
         await PutAsync();
 
+        // As after a recovery that has lost the issuers.
+        await ApplyAsync("""{"issuers": [{"name": "lost", "url": "spiffe://lost.invalid"}]}""");
+        Assert.Equal(LutraError.Denied, (await Assert.ThrowsAsync<LutraException>(PutAsync)).Error);
+        await ApplyAsync("""{"users": [{"name": "root", "roles": ["root"]}]}""");
+        await PutAsync();
+
         await ApplyAsync("""{"issuers": [{"name": "mesh", "url": "spiffe://example.org"}]}""");
         await ApplyAsync("""{"users": [{"name": "root", "roles": ["root"]}]}""");
         Assert.Equal(LutraError.Denied, (await Assert.ThrowsAsync<LutraException>(PutAsync)).Error);

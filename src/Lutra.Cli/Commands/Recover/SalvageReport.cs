@@ -30,6 +30,7 @@ internal static class SalvageReport
         {
             output.WriteLine("Authentication is enabled, and root has no password. To set one, create the file "
                 + $"{PasswordReset.FileName} in the new --dir, and start the node with {OptionTable.InitialRootPasswordFile.Flag}.");
+            output.WriteLine("Certificates with a SPIFFE ID have no rights until you apply your access file with --prune.");
         }
 
         if (state.RenumberedKeys is { } renumbered)

@@ -141,9 +141,11 @@ internal sealed class Authenticator : IDisposable
             : null;
 
     private static Caller? FromSpiffeId(AuthState auth, string id) =>
-        auth.Issuers.Values.FirstOrDefault(issuer => issuer.Settings.Url == SpiffeId.TrustDomainOf(id)) is { } trusted
+        (IssuerOf(auth, SpiffeId.TrustDomainOf(id)) ?? IssuerOf(auth, Issuer.Lost.Settings.Url)) is { } trusted
             ? Caller.External(trusted.Name, id, []) ?? throw new LutraException(LutraError.LoginFailed, "The SPIFFE ID is too long.")
             : null;
+
+    private static Issuer? IssuerOf(AuthState auth, string url) => auth.Issuers.Values.FirstOrDefault(issuer => issuer.Settings.Url == url);
 
     private ValueTask<CallerNode> FromTokenAsync(LutraNode node, string token, CancellationToken stop)
     {

@@ -50,7 +50,7 @@ internal sealed class AccountPlan(AuthState state, AccountsBody file, bool prune
     /// </summary>
     private void KeepTrustDomains(Dictionary<string, Issuer> issuers)
     {
-        foreach (var old in state.Issuers.Values.Where(issuer => issuer.Settings.IsSpiffe))
+        foreach (var old in state.Issuers.Values.Where(issuer => issuer.HasTrustDomain))
         {
             var url = old.Settings.Url;
             if (issuers.Values.All(issuer => issuer.Settings.Url != url) && !issuers.TryAdd(old.Name, old with { Bindings = [] }))

@@ -20,7 +20,7 @@ internal static class AccountPreview
                 .Where(change => change.Before != change.After),
         ];
         var unlisted = next.Keys.Except([.. listed, $"user {AuthState.Root}", $"role {AuthState.Root}"]).ToArray();
-        var trustDomains = after.Issuers.Values.Where(issuer => issuer.Settings.IsSpiffe).Select(issuer => $"issuer {issuer.Name}");
+        var trustDomains = after.Issuers.Values.Where(issuer => issuer.HasTrustDomain).Select(issuer => $"issuer {issuer.Name}");
         string[] warnings =
         [
             .. unlisted.Intersect(trustDomains)
