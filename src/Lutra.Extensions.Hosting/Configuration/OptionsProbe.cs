@@ -15,7 +15,7 @@ internal abstract class OptionsProbe
     [UnconditionalSuppressMessage("Trimming", "IL2071", Justification = "The same.")]
     public static OptionsProbe Of(Type options) => (OptionsProbe)Activator.CreateInstance(typeof(Typed<>).MakeGenericType(options))!;
 
-    /// <summary>The names under which the options are bound to the configuration.</summary>
+    /// <summary>The names under which the options are bound to the configuration, or else the default name.</summary>
     public abstract IEnumerable<string> NamesIn(IServiceProvider scope);
 
     /// <summary>Throws if the options refuse the configuration.</summary>
@@ -31,7 +31,7 @@ internal abstract class OptionsProbe
         public override string TypeName => typeof(T).Name;
 
         public override IEnumerable<string> NamesIn(IServiceProvider scope) =>
-            scope.GetServices<IOptionsChangeTokenSource<T>>().Select(source => source.Name ?? "").Distinct();
+            scope.GetServices<IOptionsChangeTokenSource<T>>().Select(source => source.Name ?? "").Distinct().DefaultIfEmpty("");
 
         public override T Create(TrialServices services, string name)
         {

@@ -17,12 +17,7 @@ internal sealed class OptionsTrial(IServiceProvider services, IEnumerable<Servic
     [ThreadStatic]
     private static Candidate? shown;
 
-    private readonly Lazy<OptionsProbe[]> probes = new(() =>
-    [
-        .. registered.Select(each => each.ServiceType).Distinct()
-            .Where(type => type.IsConstructedGenericType && type.GetGenericTypeDefinition() == typeof(IOptionsChangeTokenSource<>))
-            .Select(type => OptionsProbe.Of(type.GenericTypeArguments[0])),
-    ]);
+    private readonly Lazy<OptionsProbe[]> probes = new(() => [.. DependentOptions(registered).Select(OptionsProbe.Of)]);
 
     private readonly Lazy<ILookup<Type, ServiceDescriptor>> described =
         new(() => registered.Where(each => !each.IsKeyedService).ToLookup(each => each.ServiceType));
@@ -58,6 +53,19 @@ internal sealed class OptionsTrial(IServiceProvider services, IEnumerable<Servic
             where read.Length > 0 || !known.Contains((failure.Options, failure.Cause.Message))
             select Describe(failure, read.Length > 0 ? read : [.. changed], data)).Take(NamesMax).ToArray();
         return faults.Length > 0 ? string.Join(' ', faults) : null;
+    }
+
+    /// <summary>The options that are bound to the configuration, and validated ones that are computed with services.</summary>
+    private static IEnumerable<Type> DependentOptions(IEnumerable<ServiceDescriptor> all)
+    {
+        var withServices = all.Where(each => each.Lifetime == ServiceLifetime.Transient);
+        var computed = Arguments(withServices, typeof(IConfigureOptions<>)).Union(Arguments(withServices, typeof(IPostConfigureOptions<>)));
+        return Arguments(all, typeof(IOptionsChangeTokenSource<>)).Union(computed.Intersect(Arguments(all, typeof(IValidateOptions<>))));
+
+        static IEnumerable<Type> Arguments(IEnumerable<ServiceDescriptor> services, Type generic) =>
+            from service in services
+            where service.ServiceType.IsConstructedGenericType && service.ServiceType.GetGenericTypeDefinition() == generic
+            select service.ServiceType.GenericTypeArguments[0];
     }
 
     // The messages of binders and validators may quote a secret, so they serve only to choose among the settings.

@@ -8,7 +8,8 @@ namespace Lutra.Extensions.Hosting.Configuration;
 /// only the old values of those, or keep new ones that are then refused.
 /// </summary>
 /// <param name="isRunning">Whether the other options keep their values, as they may during a reload, or are new, as after a restart.</param>
-internal sealed class TrialServices(IServiceProvider scope, ILookup<Type, ServiceDescriptor> registered, bool isRunning) : IServiceProvider
+internal sealed class TrialServices(IServiceProvider scope, ILookup<Type, ServiceDescriptor> registered, bool isRunning)
+    : IKeyedServiceProvider
 {
     private static readonly Type[] Accessors = [typeof(IOptions<>), typeof(IOptionsMonitor<>), typeof(IOptionsSnapshot<>)];
 
@@ -21,7 +22,7 @@ internal sealed class TrialServices(IServiceProvider scope, ILookup<Type, Servic
     public object? GetService(Type serviceType)
     {
         if (!IsAccessor(serviceType))
-            return scope.GetService(serviceType);
+            return serviceType == typeof(IServiceProvider) ? this : scope.GetService(serviceType);
         if (!accessors.TryGetValue(serviceType, out var accessor))
         {
             var probe = OptionsProbe.Of(serviceType.GenericTypeArguments[0]);
@@ -30,6 +31,11 @@ internal sealed class TrialServices(IServiceProvider scope, ILookup<Type, Servic
 
         return accessor;
     }
+
+    public object? GetKeyedService(Type serviceType, object? serviceKey) =>
+        (scope as IKeyedServiceProvider)?.GetKeyedService(serviceType, serviceKey);
+
+    public object GetRequiredKeyedService(Type serviceType, object? serviceKey) => scope.GetRequiredKeyedService(serviceType, serviceKey);
 
     /// <summary>The host's services of a type. Those that may take options are created again, with the options of this trial.</summary>
     public IEnumerable<T> All<T>()
@@ -45,10 +51,7 @@ internal sealed class TrialServices(IServiceProvider scope, ILookup<Type, Servic
     {
         if (service.ImplementationType is not { } type)
             return service.Lifetime == ServiceLifetime.Transient ? service.ImplementationFactory?.Invoke(this) : null;
-        var parameters = type.GetConstructors().SelectMany(constructor => constructor.GetParameters()).ToArray();
-        return Array.Exists(parameters, each => IsAccessor(each.ParameterType))
-            && !Array.Exists(parameters, each => each.IsDefined(typeof(FromKeyedServicesAttribute), inherit: false))
-            ? ActivatorUtilities.CreateInstance(this, type)
-            : null;
+        var parameters = type.GetConstructors().SelectMany(constructor => constructor.GetParameters());
+        return parameters.Any(each => IsAccessor(each.ParameterType)) ? ActivatorUtilities.CreateInstance(this, type) : null;
     }
 }

@@ -82,6 +82,15 @@ public sealed class BadSettingTests(RunningStore running) : IDisposable
     }
 
     [Fact]
+    public async Task Options_that_are_only_computed_from_others_are_tried_too()
+    {
+        await SetAsync("Shop/Max", "100");
+        var host = await StartAsync();
+        await SetAsync("Shop/Max", "13");
+        Assert.Contains("'Shop:Max' fails the validation of Computed.", await UntilAsync(host, HealthStatus.Degraded));
+    }
+
+    [Fact]
     public async Task Options_that_are_first_read_for_a_trial_do_not_keep_its_settings()
     {
         await SetAsync("Eu/Max", "100");
@@ -288,6 +297,8 @@ public sealed class BadSettingTests(RunningStore running) : IDisposable
         builder.Services.AddOptions<Cart>("half").BindConfiguration("Half")
             .PostConfigure<IOptionsMonitor<Shop>>((cart, shop) => cart.Size = cart.Size < 0 ? shop.CurrentValue.Max / 2 : 1)
             .Validate(cart => cart.Size > 0);
+        builder.Services.AddOptions<Computed>().Validate(computed => computed.Max != 13)
+            .Configure<IServiceProvider>((own, all) => own.Max = all.GetRequiredService<IOptionsMonitor<Shop>>().CurrentValue.Max);
         builder.Services.AddOptions<Unused>().BindConfiguration("Unused").Validate(_ => false);
         builder.Services.AddHealthChecks().AddLutra(timeout: TimeSpan.FromMinutes(1));
         hosts.Add(builder.Build());
@@ -295,6 +306,11 @@ public sealed class BadSettingTests(RunningStore running) : IDisposable
     }
 
     private sealed class Unused;
+
+    private sealed class Computed
+    {
+        public int Max { get; set; }
+    }
 
     private sealed class Cart
     {
