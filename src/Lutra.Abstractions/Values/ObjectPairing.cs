@@ -4,63 +4,41 @@ using System.Text.Json.Nodes;
 namespace Lutra.Abstractions.Values;
 
 /// <summary>
-/// Finds out what an update has made of each object of a value. An object is recognized as the same instance, else by its whole content,
-/// else by the property or key under which it stands.
+/// Finds out which object of a value each object of its update continues: the same instance, else the one under the same property or key,
+/// else one with the same content. It also finds the objects for which another answer is just as likely.
 /// </summary>
 internal sealed class ObjectPairing
 {
     private readonly Dictionary<JsonNode, object> objects;
-
-    // These have nodes of both sides. A place is a name or an index; a node would search its parent for it.
-    private readonly Dictionary<JsonNode, object?> places = [];
-    private readonly Dictionary<JsonNode, JsonNode> partners = [];
-    private readonly HashSet<JsonNode> identical = [];
+    private readonly Dictionary<JsonNode, JsonNode> predecessors = [];
     private readonly HashSet<JsonNode> changed = [];
 
-    // The types of which one object has gone, and another has come or changed, which may therefore be its changed copy.
-    private readonly HashSet<Type?> doubtful;
+    // A name or an index. A node would search its parent for it.
+    private readonly Dictionary<JsonNode, object?> places = [];
+
+    // These have nodes of both sides.
+    private readonly HashSet<JsonNode> paired = [];
+    private readonly HashSet<JsonNode> identical = [];
 
     /// <param name="objects">The object from which each node was written.</param>
     public ObjectPairing(JsonNode original, JsonNode updated, Dictionary<JsonNode, object> objects)
     {
         this.objects = objects;
         JsonNode[] olds = [.. PartsOf(original)], news = [.. PartsOf(updated)];
-        foreach (var (was, now) in Match(olds, news, each => objects.GetValueOrDefault(each, each), ReferenceEqualityComparer.Instance))
-        {
-            Pair(was, now);
-            identical.UnionWith([was, now]);
-        }
-
-        if (!partners.ContainsKey(original) && !partners.ContainsKey(updated) && TypeOf(original) == TypeOf(updated))
+        PairInstances(olds, news);
+        if (!paired.Contains(original) && !paired.Contains(updated) && TypeOf(original) == TypeOf(updated))
             Pair(original, updated);
         foreach (var now in news)
             PairByPlace(now);
-
-        var alike = Match(olds.Where(IsOpen), news.Where(IsOpen), each => (TypeOf(each), each.ToJsonString()), comparer: null);
-        foreach (var (was, now) in alike)
-            PairEqual(was, now);
-
-        doubtful = [.. olds.Where(each => !partners.ContainsKey(each)).Select(TypeOf).Intersect(news.Where(IsOpen).Select(TypeOf))];
+        PairByContent(olds, news);
+        Unclear = [.. Doubts([.. olds.OfType<JsonObject>()], [.. news.OfType<JsonObject>()])];
     }
 
-    /// <summary>Null if the update has removed the object.</summary>
-    public JsonNode? SuccessorOf(JsonNode old) => partners.GetValueOrDefault(old);
+    /// <summary>By the objects of the update. One that is new has none.</summary>
+    public IReadOnlyDictionary<JsonNode, JsonNode> Predecessors => predecessors;
 
-    /// <summary>Whether the object may have become another one than its successor.</summary>
-    public bool IsUnclear(JsonNode old) => doubtful.Contains(TypeOf(old)) && !identical.Contains(old)
-        && (IsOpen(old) || (old.Parent is not null && FormerOccupantOf(partners[old]) != old));
-
-    /// <summary>Pairs nodes by a key that is equally frequent on both sides.</summary>
-    private static List<(JsonNode Was, JsonNode Now)> Match(
-        IEnumerable<JsonNode> olds, IEnumerable<JsonNode> news, Func<JsonNode, object> keyOf, IEqualityComparer<object>? comparer)
-    {
-        var candidates = news.ToLookup(keyOf, comparer);
-        return
-        [
-            .. olds.GroupBy(keyOf, comparer).Where(alike => alike.Count() == candidates[alike.Key].Count())
-                .SelectMany(alike => alike.Zip(candidates[alike.Key])),
-        ];
-    }
+    /// <summary>The objects of the original that may have become something else than <see cref="Predecessors"/> says.</summary>
+    public JsonNode[] Unclear { get; }
 
     /// <summary>All objects and lists, each before its own parts.</summary>
     private IEnumerable<JsonNode> PartsOf(JsonNode? node, object? place = null)
@@ -77,54 +55,83 @@ internal sealed class ObjectPairing
     // A collection may come back as one of another type.
     private Type? TypeOf(JsonNode node) => objects.GetValueOrDefault(node) is { } value and not IEnumerable ? value.GetType() : null;
 
-    private bool IsOpen(JsonNode node) => !partners.ContainsKey(node) || changed.Contains(node);
+    private (Type?, string) ContentOf(JsonNode node) => (TypeOf(node), node.ToJsonString());
+
+    private IEnumerable<(Type?, string, string?)> MembersOf(JsonNode node) =>
+        node.AsObject().Select(member => (TypeOf(node), member.Key, member.Value?.ToJsonString()));
 
     private JsonNode? FormerOccupantOf(JsonNode now) =>
-        (now.Parent is { } parent ? partners.GetValueOrDefault(parent) : null, places[now]) switch
+        (now.Parent is { } parent ? predecessors.GetValueOrDefault(parent) : null, places[now]) switch
         {
             (JsonObject map, string name) => map[name],
             (JsonArray array, int index) => array.ElementAtOrDefault(index),
             _ => null,
         };
 
-    // A position in a list says little, unless the whole list is unchanged.
-    private void PairByPlace(JsonNode now)
-    {
-        if (partners.ContainsKey(now) || now.Parent is not JsonObject || FormerOccupantOf(now) is not { } was
-            || was.GetType() != now.GetType() || partners.ContainsKey(was) || TypeOf(was) != TypeOf(now))
-            return;
-        if (JsonNode.DeepEquals(was, now))
-        {
-            PairEqual(was, now);
-            return;
-        }
-
-        Pair(was, now);
-        changed.UnionWith([was, now]);
-    }
-
-    private void PairEqual(JsonNode was, JsonNode now)
-    {
-        if (identical.Contains(was) || identical.Contains(now))
-            return;
-        Pair(was, now);
-        var parts = was is JsonObject map ? map.Select(each => (each.Value, now[each.Key])) : was.AsArray().Zip(now.AsArray());
-        foreach (var (old, part) in parts)
-        {
-            if (old is JsonObject or JsonArray)
-                PairEqual(old, part!);
-        }
-    }
-
     private void Pair(JsonNode was, JsonNode now)
     {
-        foreach (var node in (JsonNode[])[was, now])
-        {
-            changed.Remove(node);
-            if (partners.Remove(node, out var former))
-                partners.Remove(former);
-        }
-
-        (partners[was], partners[now]) = (now, was);
+        predecessors[now] = was;
+        paired.UnionWith([was, now]);
+        if (!JsonNode.DeepEquals(was, now))
+            changed.Add(now);
     }
+
+    private void PairInstances(JsonNode[] olds, JsonNode[] news)
+    {
+        var instances = olds.ToLookup(each => objects.GetValueOrDefault(each, each), ReferenceEqualityComparer.Instance);
+        foreach (var now in news)
+        {
+            if (instances[objects.GetValueOrDefault(now, now)].Take(2).ToArray() is not [var was])
+                continue;
+            Pair(was, now);
+            identical.UnionWith([was, now]);
+        }
+    }
+
+    // A position in a list counts only if the whole list is unchanged.
+    private void PairByPlace(JsonNode now)
+    {
+        if (!paired.Contains(now) && FormerOccupantOf(now) is { } was && !identical.Contains(was) && was.GetType() == now.GetType()
+            && TypeOf(was) == TypeOf(now) && (now.Parent is JsonObject || !changed.Contains(now.Parent!)))
+            Pair(was, now);
+    }
+
+    // Twins are paired in their order, if there are equally many on both sides.
+    private void PairByContent(JsonNode[] olds, JsonNode[] news)
+    {
+        var candidates = olds.Except(paired).ToLookup(ContentOf);
+        var alike = news.Except(paired).GroupBy(ContentOf).Where(twins => twins.Count() == candidates[twins.Key].Count())
+            .SelectMany(twins => twins.Zip(candidates[twins.Key])).ToDictionary();
+        foreach (var now in news)
+        {
+            PairByPlace(now);
+            if (!paired.Contains(now) && alike.TryGetValue(now, out var was) && !paired.Contains(was))
+                Pair(was, now);
+        }
+    }
+
+    private IEnumerable<JsonNode> Doubts(JsonNode[] olds, JsonNode[] news)
+    {
+        JsonNode[] gone = [.. olds.Except(paired)], come = [.. news.Except(paired)];
+        var copies = news.Where(each => paired.Contains(each) && !identical.Contains(each) && each.Parent is not null).ToArray();
+
+        // If one element has gone and another has come, any of them may be a changed copy, which now resembles its neighbor.
+        var shuffled = ElementTypes(gone).Intersect(ElementTypes(come)).ToHashSet();
+        var moved = copies.Where(now => FormerOccupantOf(now) != predecessors[now]).Select(now => predecessors[now]);
+        var elements = gone.Concat(moved).Where(was => was.Parent is JsonArray && shuffled.Contains(TypeOf(was)));
+
+        // A changed object may be the copy of one that has gone, and a new one the copy of its predecessor, if they resemble as much.
+        var (ofGone, ofCome) = (gone.SelectMany(MembersOf).ToHashSet(), come.SelectMany(MembersOf).ToHashSet());
+        var edited = copies.Where(changed.Contains).Select(now => (Was: predecessors[now], Now: now)).ToArray();
+        var mistaken = edited.Where(pair => Math.Max(1, MembersOf(pair.Was).Intersect(MembersOf(pair.Now)).Count())
+            <= Math.Max(MembersOf(pair.Now).Count(ofGone.Contains), MembersOf(pair.Was).Count(ofCome.Contains))).ToArray();
+        ofCome.UnionWith(mistaken.SelectMany(pair => MembersOf(pair.Now)));
+
+        // Structures have no identity that would show a swap.
+        var structures = edited.Where(pair => TypeOf(pair.Now) is { IsValueType: true }).ToArray();
+        var swapped = structures.Select(pair => pair.Was).IntersectBy(structures.Select(pair => ContentOf(pair.Now)), ContentOf);
+        return [.. elements, .. mistaken.Select(pair => pair.Was), .. gone.Where(was => MembersOf(was).Any(ofCome.Contains)), .. swapped];
+    }
+
+    private IEnumerable<Type?> ElementTypes(JsonNode[] nodes) => nodes.Where(node => node.Parent is JsonArray).Select(TypeOf);
 }

@@ -45,11 +45,12 @@ internal sealed class UnknownMembers
         if (unplaced is not null)
             throw Unclear(unplaced);
         var pairing = new ObjectPairing(original, merged, objects);
-        foreach (var (node, members) in unknown)
+        if (Array.Find(pairing.Unclear, unknown.ContainsKey) is { } unclear)
+            throw Unclear(unknown[unclear][0].Name);
+        foreach (var (now, was) in pairing.Predecessors)
         {
-            var successor = pairing.IsUnclear(node) ? throw Unclear(members[0].Name) : pairing.SuccessorOf(node) as JsonObject;
-            foreach (var member in members)
-                successor?.TryAdd(member.Name, JsonNode.Parse(member.Value.GetRawText()));
+            foreach (var member in unknown.GetValueOrDefault(was, []))
+                now.AsObject().TryAdd(member.Name, JsonNode.Parse(member.Value.GetRawText()));
         }
 
         var bytes = new ArrayBufferWriter<byte>();

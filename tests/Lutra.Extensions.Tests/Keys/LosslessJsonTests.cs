@@ -101,6 +101,7 @@ public sealed partial class LosslessJsonTests(RunningStore running)
             old => old with { Open = [old.Open[1]], Done = [.. old.Done, old.Open[0] with { Count = 0 }] },
             old => old with { Last = null, Done = [.. old.Done, old.Last! with { Count = 0 }] },
             old => old with { Open = [old.Open[0]], Last = old.Open[1] with { Count = 0 } },
+            old => old with { Done = [.. old.Done, old.Last! with { Count = 0 }], Last = new("z", 9) },
         ];
         foreach (var update in unclear)
         {
@@ -117,12 +118,31 @@ public sealed partial class LosslessJsonTests(RunningStore running)
     }
 
     [Fact]
-    public async Task Structures_are_recognized_by_their_content()
+    public async Task A_changed_copy_keeps_the_unknown_members_of_its_key_whatever_happens_to_other_keys()
+    {
+        await store.PutAsync(key, """{"ann":{"N":100,"Mail":"a"},"bob":{"N":0,"Mail":"b"},"cid":{"N":7,"Mail":"c"}}""");
+        await store.UpdateJsonAsync<Dictionary<string, Counter>>(key, old => new()
+        {
+            ["ann"] = old!["ann"] with { N = 0 },
+            ["bob"] = old["bob"] with { N = 100 },
+            ["dan"] = new(1),
+        });
+        Assert.Equal("""{"ann":{"N":0,"Mail":"a"},"bob":{"N":100,"Mail":"b"},"dan":{"N":1}}""", await TextAsync());
+
+        await store.UpdateJsonAsync<Dictionary<string, Counter>>(key, old => new() { ["ann"] = old!["ann"], ["bob"] = old["ann"] });
+        Assert.Equal("""{"ann":{"N":0,"Mail":"a"},"bob":{"N":0,"Mail":"a"}}""", await TextAsync());
+    }
+
+    [Fact]
+    public async Task Structures_keep_their_unknown_members_unless_they_may_have_been_swapped()
     {
         await store.PutAsync(key, """{"From":{"X":1,"Y":5},"To":{"X":2,"Y":6},"Via":[{"X":3,"Y":7},{"X":3,"Y":8}]}""");
-        await store.UpdateJsonAsync<Route>(key, old => old! with { From = old.To, To = old.From });
-        Assert.Equal("""{"From":{"X":2,"Y":6},"To":{"X":1,"Y":5},"Via":[{"X":3,"Y":7},{"X":3,"Y":8}]}""", await TextAsync());
-        await Assert.ThrowsAsync<JsonException>(async () => await store.UpdateJsonAsync<Route>(key, old => old! with { Via = [new(3)] }));
+        await store.UpdateJsonAsync<Route>(key, old => old! with { From = new(4), Via = [new(5), .. old.Via] });
+        Assert.Equal("""{"From":{"X":4,"Y":5},"To":{"X":2,"Y":6},"Via":[{"X":5},{"X":3,"Y":7},{"X":3,"Y":8}]}""", await TextAsync());
+
+        Func<Route, Route>[] unclear = [old => old with { From = old.To, To = old.From }, old => old with { Via = [new(3)] }];
+        foreach (var update in unclear)
+            await Assert.ThrowsAsync<JsonException>(async () => await store.UpdateJsonAsync<Route>(key, old => update(old!)));
     }
 
     [Fact]
@@ -210,6 +230,8 @@ public sealed partial class LosslessJsonTests(RunningStore running)
     private sealed record Order(List<Line> Lines, Dictionary<string, Line> ByName);
 
     private sealed record Board(List<Line> Open, List<Line> Done, Line? First, Line? Last);
+
+    private sealed record Counter(int N);
 
     private readonly record struct Point(int X);
 
