@@ -57,8 +57,12 @@ internal sealed class ObjectPairing
 
     private (Type?, string) ContentOf(JsonNode node) => (TypeOf(node), node.ToJsonString());
 
-    private IEnumerable<(Type?, string, string?)> MembersOf(JsonNode node) =>
-        node.AsObject().Select(member => (TypeOf(node), member.Key, member.Value?.ToJsonString()));
+    // Unrelated objects share default values too.
+    private IEnumerable<(Type?, string, string)> MembersOf(JsonNode node) =>
+        from member in node.AsObject()
+        let value = member.Value?.ToJsonString()
+        where value is not (null or "false" or "0" or "\"\"" or "[]" or "{}")
+        select (TypeOf(node), member.Key, value);
 
     private JsonNode? FormerOccupantOf(JsonNode now) =>
         (now.Parent is { } parent ? predecessors.GetValueOrDefault(parent) : null, places[now]) switch

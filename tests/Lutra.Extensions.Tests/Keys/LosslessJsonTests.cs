@@ -127,10 +127,12 @@ public sealed partial class LosslessJsonTests(RunningStore running)
             ["bob"] = old["bob"] with { N = 100 },
             ["dan"] = new(1),
         });
-        Assert.Equal("""{"ann":{"N":0,"Mail":"a"},"bob":{"N":100,"Mail":"b"},"dan":{"N":1}}""", await TextAsync());
+        Assert.Equal(
+            """{"ann":{"N":0,"Off":false,"Mail":"a"},"bob":{"N":100,"Off":false,"Mail":"b"},"dan":{"N":1,"Off":false}}""",
+            await TextAsync());
 
         await store.UpdateJsonAsync<Dictionary<string, Counter>>(key, old => new() { ["ann"] = old!["ann"], ["bob"] = old["ann"] });
-        Assert.Equal("""{"ann":{"N":0,"Mail":"a"},"bob":{"N":0,"Mail":"a"}}""", await TextAsync());
+        Assert.Equal("""{"ann":{"N":0,"Off":false,"Mail":"a"},"bob":{"N":0,"Off":false,"Mail":"a"}}""", await TextAsync());
     }
 
     [Fact]
@@ -231,7 +233,7 @@ public sealed partial class LosslessJsonTests(RunningStore running)
 
     private sealed record Board(List<Line> Open, List<Line> Done, Line? First, Line? Last);
 
-    private sealed record Counter(int N);
+    private sealed record Counter(int N, bool Off = false);
 
     private readonly record struct Point(int X);
 
