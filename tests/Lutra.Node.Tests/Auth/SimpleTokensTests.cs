@@ -116,5 +116,50 @@ public sealed class SimpleTokensTests
         Assert.Null(SessionNotice.Parse(TokenText.HashOf("SignOut12")));
     }
 
-    private static SessionChanged Notice(ulong login, bool ends) => new("u", new SessionNotice(login, ends), new(new(7, 1), 0));
+    [Theory]
+    [InlineData(0, 8)]
+    [InlineData(5000, 8)]
+    [InlineData(0, 7)]
+    public void Entries_that_are_applied_late_do_not_bring_a_token_back(long loginAppliedAt, ulong renewer)
+    {
+        now = loginAppliedAt;
+        tokens.Applied([new TokenIssued("u", "a.1")]);
+        now = 5000;
+        tokens.Applied([Renewal(time: 200, renewer)]);
+        Assert.Equal((null, "u"), (tokens.Use("a.1"), tokens.UserInDoubt("a.1")));
+        tokens.Applied([Renewal(time: 5000, origin: 7), Renewal(time: 5000, origin: 8)]);
+        Assert.Equal((null, null), (tokens.Use("a.1"), tokens.UserInDoubt("a.1")));
+    }
+
+    [Fact]
+    public void A_late_node_keeps_a_session_whose_renewals_have_no_gap()
+    {
+        now = 2500;
+        tokens.Applied([new TokenIssued("u", "a.1"), Renewal(time: 900, origin: 8), Renewal(time: 1800, origin: 8)]);
+        Assert.Equal("u", tokens.Use("a.1"));
+    }
+
+    [Fact]
+    public void A_renewal_shows_that_a_login_only_looked_old_because_the_leaders_clock_is_behind()
+    {
+        now = 5000;
+        tokens.Applied([new TokenIssued("u", "a.1")]);
+        Assert.Equal((null, "u"), (tokens.Use("a.1"), tokens.UserInDoubt("a.1")));
+        tokens.Applied([Renewal(time: 10, origin: 7)]);
+        Assert.Equal(("u", false), (tokens.Use("a.1"), tokens.IsDueForRenewal("a.1")));
+    }
+
+    [Fact]
+    public void A_session_that_was_in_use_without_a_majority_is_renewed_afterwards()
+    {
+        tokens.Applied([new TokenIssued("u", "a.1")]);
+        for (; now < 5000; now += 500)
+            tokens.Use("a.1");
+        tokens.Applied([Renewal(time: 5000, origin: 7)]);
+        Assert.Equal(("u", false), (tokens.Use("a.1"), tokens.IsDueForRenewal("a.1")));
+    }
+
+    private static SessionChanged Renewal(long time, ulong origin) => new("u", new SessionNotice(1, false), new(new(origin, 1), time));
+
+    private SessionChanged Notice(ulong login, bool ends) => new("u", new SessionNotice(login, ends), new(new(7, 1), now));
 }

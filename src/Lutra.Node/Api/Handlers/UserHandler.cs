@@ -111,6 +111,8 @@ internal sealed class UserHandler(NodeLoop loop, LutraNodeOptions options, Write
             return null;
         if (index > replica.Keyspace.Applied.Index.Value || replica.Storage.IsReplaying)
             await reads.UpToDate().AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (replica.State.Tokens.Use(token) is null && !reads.IsCutOff && replica.State.Tokens.UserInDoubt(token) is { } doubted)
+            await WriteAsync(doubted, new SessionNotice(index, Ends: false), cancellationToken).ConfigureAwait(false);
         return replica.State.Tokens.Use(token);
     }
 
@@ -127,17 +129,16 @@ internal sealed class UserHandler(NodeLoop loop, LutraNodeOptions options, Write
         if (UserOfToken(token) is not { } user)
             return false;
         if (TokenText.IndexOf(token) is { } login and > 0)
-        {
-            var notice = new SessionNotice(login, ends).ToString();
-            var command = new GrantTokenCommand(user, notice, CallerOf(user, State).AuthRevision) { IsHashed = true };
-            await writes.Write(command, default, Caller.Inside).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
-        }
+            await WriteAsync(user, new SessionNotice(login, ends), cancellationToken).ConfigureAwait(false);
         else if (ends)
-        {
             loop.Replica!.State.Tokens.Forget(token);
-        }
-
         return true;
+    }
+
+    private async Task WriteAsync(string user, SessionNotice notice, CancellationToken cancellationToken)
+    {
+        var command = new GrantTokenCommand(user, notice.ToString(), CallerOf(user, State).AuthRevision) { IsHashed = true };
+        await writes.Write(command, default, Caller.Inside).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     private async ValueTask<AuthCommand> CommandOfAsync(AuthChange change, ClientAccount client, CancellationToken cancellationToken) => change switch

@@ -8,6 +8,10 @@ namespace Lutra.Node.Replica.Apply;
 /// The tokens that were granted through the log. A token expires if it is neither used at this node nor renewed through the log for its
 /// time to live. One that has been renewed is a session, and is also kept in a file. Thread-safe.
 /// </summary>
+/// <remarks>
+/// An entry may be applied late, so it is dated by the leader's clock. If that clock is behind, a new token looks expired, and
+/// <see cref="UserInDoubt"/> lets the log decide.
+/// </remarks>
 /// <param name="startWallMillis">The Unix time at which <paramref name="nowMillis"/> was 0.</param>
 /// <param name="origin">Identifies the proposals of this process.</param>
 internal sealed class SimpleTokens(Func<long> nowMillis, long ttlMillis, long startWallMillis, ulong origin, SessionFile? file = null)
@@ -26,7 +30,7 @@ internal sealed class SimpleTokens(Func<long> nowMillis, long ttlMillis, long st
 
     // The flag is part of the key, so that a hash from the log is not accepted as a token.
     private readonly Dictionary<(string Token, bool IsHashed), Held> held = (file?.Load() ?? []).DistinctBy(one => one.HashedToken)
-        .ToDictionary(one => (one.HashedToken, true), one => Held.Of(one, startWallMillis));
+        .ToDictionary(one => (one.HashedToken, true), one => Held.Of(one, startWallMillis, ttlMillis));
 
     private bool haveSessionsChanged;
 
@@ -56,7 +60,23 @@ internal sealed class SimpleTokens(Func<long> nowMillis, long ttlMillis, long st
             // An expired token stays, because the log may still have a renewal.
             if (found.EndsAtMillis <= now)
                 return null;
-            found.EndsAtMillis = now + ttlMillis;
+            (found.EndsAtMillis, found.ShownAtMillis) = (now + ttlMillis, now);
+            return found.User;
+        }
+    }
+
+    /// <summary>
+    /// The user of a token that <see cref="Use"/> has just refused, if only the leader's clock says that it has expired. A renewal settles
+    /// that, because it compares this clock with itself.
+    /// </summary>
+    public string? UserInDoubt(string token)
+    {
+        var now = nowMillis();
+        lock (gate)
+        {
+            if (!held.TryGetValue((token, false), out var found) || found.InDoubtUntilMillis <= now)
+                return null;
+            found.ShownAtMillis = now;
             return found.User;
         }
     }
@@ -116,15 +136,19 @@ internal sealed class SimpleTokens(Func<long> nowMillis, long ttlMillis, long st
         {
             case TokenIssued granted:
                 MakeRoom();
-                held.TryAdd((granted.Token, granted.IsHashed), new Held(granted.User, granted.Token, EndOf(granted.Login)));
+                var start = granted.Login.Proposal.Origin == origin ? nowMillis() : DateOf(granted.Login);
+                held.TryAdd((granted.Token, granted.IsHashed), new Held(granted.User, granted.Token, start + ttlMillis)
+                {
+                    LogTimeMillis = granted.Login.TimeMillis,
+                    InDoubtUntilMillis = nowMillis() + ttlMillis,
+                });
                 break;
             case SessionChanged { Notice.Ends: true } ended:
                 Revoke(one => one.IsOf(ended));
                 break;
             case SessionChanged renewed:
-                var end = EndOf(renewed.Envelope);
-                foreach (var one in held.Values.Where(one => one.IsOf(renewed) && end > (one.RenewedUntilMillis ?? long.MinValue)))
-                    (one.RenewedUntilMillis, one.EndsAtMillis, haveSessionsChanged) = (end, Math.Max(end, one.EndsAtMillis), true);
+                foreach (var one in held.Values.Where(one => one.IsOf(renewed)))
+                    Renew(one, renewed.Envelope);
                 break;
             case UserTokensRevoked ended:
                 Revoke(one => one.User == ended.User);
@@ -135,9 +159,23 @@ internal sealed class SimpleTokens(Func<long> nowMillis, long ttlMillis, long st
         }
     }
 
-    // A restarted node applies old logins, which must not begin a new life. Only they are dated by the leader's clock, which may be wrong.
-    private long EndOf(CommandEnvelope entry) => ttlMillis
-        + (entry.Proposal.Origin != origin && entry.TimeMillis < startWallMillis ? entry.TimeMillis - startWallMillis : nowMillis());
+    private void Renew(Held one, CommandEnvelope entry)
+    {
+        // Without a majority, a session that is in use here goes on although the log has no renewals.
+        var now = nowMillis();
+        if (entry.TimeMillis - ttlMillis >= one.LogTimeMillis && one.EndsAtMillis <= now)
+        {
+            one.InDoubtUntilMillis = long.MinValue;
+            return;
+        }
+
+        (one.LogTimeMillis, one.InDoubtUntilMillis) = (entry.TimeMillis, now + ttlMillis);
+        var end = ttlMillis + Math.Max(DateOf(entry), entry.Proposal.Origin == origin ? one.ShownAtMillis : long.MinValue);
+        if (end > (one.RenewedUntilMillis ?? long.MinValue))
+            (one.RenewedUntilMillis, one.EndsAtMillis, haveSessionsChanged) = (end, Math.Max(end, one.EndsAtMillis), true);
+    }
+
+    private long DateOf(CommandEnvelope entry) => Math.Min(entry.TimeMillis - startWallMillis, nowMillis());
 
     // Removes a tenth at once, so that a full table is not searched for every new token.
     private void MakeRoom()
@@ -166,13 +204,23 @@ internal sealed class SimpleTokens(Func<long> nowMillis, long ttlMillis, long st
 
         public long EndsAtMillis { get; set; } = endsAtMillis;
 
+        /// <summary>When a client last showed it to this node, unless it had expired beyond doubt.</summary>
+        public long ShownAtMillis { get; set; } = long.MinValue;
+
+        /// <summary>The leader's Unix time of the login or the last renewal.</summary>
+        public long LogTimeMillis { get; set; }
+
+        /// <summary>When it would end if that entry was applied at once.</summary>
+        public long InDoubtUntilMillis { get; set; } = long.MinValue;
+
         /// <summary>Null unless it is a session.</summary>
         public long? RenewedUntilMillis { get; set; }
 
-        public static Held Of(SessionFile.Session saved, long startWallMillis) =>
+        public static Held Of(SessionFile.Session saved, long startWallMillis, long ttlMillis) =>
             new(saved.User, saved.HashedToken, saved.EndsAtWallMillis - startWallMillis)
             {
                 RenewedUntilMillis = saved.EndsAtWallMillis - startWallMillis,
+                LogTimeMillis = saved.EndsAtWallMillis - ttlMillis,
             };
 
         public bool IsOf(SessionChanged change) => Login == change.Notice.Login && user == change.User;
