@@ -24,8 +24,8 @@ internal sealed class RangePager(Func<RangeOperation, CancellationToken, ValueTa
     /// <summary>The default is high, because etcd counts the whole rest of the range for each page.</summary>
     public int PageKeysMax { get; init; } = 10_000;
 
-    /// <summary>The default is low, because nothing is known of the values yet. Null: <see cref="PageKeysMax"/>.</summary>
-    public int? FirstPageKeys { get; init; } = 16;
+    /// <summary>The default is low, because nothing is known of the values yet.</summary>
+    public int FirstPageKeys { get; init; } = 16;
 
     /// <summary>Whether all pages have the revision of the first. Otherwise a compaction cannot interrupt the reading.</summary>
     public bool PinsRevision { get; init; } = true;
@@ -40,7 +40,7 @@ internal sealed class RangePager(Func<RangeOperation, CancellationToken, ValueTa
         RangeOperation range, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var keysLeft = range.Limit > 0 ? range.Limit : long.MaxValue;
-        long firstKeys = Math.Min(FirstPageKeys ?? PageKeysMax, PageKeysMax);
+        long firstKeys = Math.Min(FirstPageKeys, PageKeysMax);
         var (pageKeys, growth) = (firstKeys, GrowthMax);
         while (true)
         {

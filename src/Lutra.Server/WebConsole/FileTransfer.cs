@@ -13,8 +13,6 @@ namespace Lutra.Server.WebConsole;
 /// <summary>Writes and reads the console's files, piece by piece, with the code of <c>lutra export</c> and <c>lutra import</c>.</summary>
 internal static class FileTransfer
 {
-    // Any value may be large, so pages begin small.
-    private const int FirstPageKeys = 16;
     private const int PieceLength = 2 * 1024 * 1024;
     private const int PieceLeases = 1000;
 
@@ -30,7 +28,7 @@ internal static class FileTransfer
         await using var lines = new StringWriter { NewLine = "\n" };
         using (await call.Client.ReserveRequestAsync(call.Api.Options.RequestSizeBytesMax, call.Aborted))
         {
-            var (pager, leased) = (new RangePager(call.Node) { FirstPageKeys = FirstPageKeys }, 0);
+            var (pager, leased) = (new RangePager(call.Node), 0);
             await foreach (var page in pager.PagesAsync(new RangeOperation(range, Revision: revision), call.Aborted))
             {
                 await exporter.WriteAsync(page.KeyValues, lines, call.Aborted);

@@ -16,9 +16,6 @@ internal static class KeySearch
     private const int ScannedBytesMax = 32 * 1024 * 1024;
     private const int RepeatedKeysMax = 1000;
 
-    // Any value may be large, so pages begin small.
-    private const int FirstPageKeys = 16;
-
     private static readonly ReadOptions Local = new(Consistency.Local);
 
     /// <param name="from">Where the previous answer ended; null: the beginning.</param>
@@ -28,7 +25,7 @@ internal static class KeySearch
         var matches = new List<KeyEntry>();
         var scanned = 0;
         var scannedBytes = 0L;
-        var pager = new RangePager(call.Node, Local) { FirstPageKeys = FirstPageKeys, PinsRevision = false };
+        var pager = new RangePager(call.Node, Local) { PinsRevision = false };
         await foreach (var page in pager.PagesAsync(new RangeOperation(whole with { From = next }, ScannedMax), call.Aborted))
         {
             next = page.More ? RangePager.KeyAfter(page.KeyValues[^1].Key) : null;
