@@ -34,16 +34,18 @@ public sealed class DeployedClusterTests : IDisposable
         await LutraProcess.SucceedAsync([.. LutraProcess.Program, "init", .. Nodes.Select(network.HostOf), "--dir", Deploy]);
         ConsolePage.Trust(folder.Path, Path.Combine(Deploy, "ca.crt"));
         LutraProcess[] nodes = [.. Nodes.Select(Start)];
-        await PutAsync("app/1");
+        foreach (var node in Nodes)
+            await PutAsync("app/1", [node]);
         await using var console = await ConsolePage.OpenAsync(Url(0), "changes?prefix=app/", home: folder.Path);
-        await console.Page.RunAndWaitForResponseAsync(() => console.SignInAsync("root", Password), "**/console/renew");
+        await console.Page.RunAndWaitForResponseAsync(
+            () => console.SignInAsync("root", Password), answer => answer.Ok && answer.Url.EndsWith("/renew", StringComparison.Ordinal));
         var keys = console.Page.Locator("tbody .name");
         await Expect(keys).ToHaveTextAsync(["app/1"]);
         var token = await console.Page.EvaluateAsync<string>(Token);
 
         nodes[0].Kill();
         await Expect(console.Text("This page may be out of date.")).ToBeVisibleAsync();
-        await PutAsync("app/2");
+        await PutAsync("app/2", Nodes);
         nodes[0] = Start(0);
         await Expect(keys).ToHaveTextAsync(["app/2", "app/1"]);
         Assert.Equal(token, await console.Page.EvaluateAsync<string>(Token));
@@ -54,7 +56,7 @@ public sealed class DeployedClusterTests : IDisposable
         await twin.GetByText("Make it the leader …").ClickAsync();
         await twin.GetByText("Make it the leader", new() { Exact = true }).ClickAsync();
         await Expect(twin.Locator("#messages")).ToContainTextAsync(new Regex(@"Node \d is the leader\."));
-        await PutAsync("app/3");
+        await PutAsync("app/3", Nodes);
         await Expect(keys).ToHaveTextAsync(["app/3", "app/2", "app/1"]);
 
         await twin.GetByRole(AriaRole.Link, new() { Name = "Users" }).ClickAsync();
@@ -106,10 +108,10 @@ public sealed class DeployedClusterTests : IDisposable
     }
 
     // A put that is repeated after an unknown outcome must not change the key twice.
-    private Task PutAsync(string key) => Poll.UntilAsync(async () =>
+    private Task PutAsync(string key, int[] nodes) => Poll.UntilAsync(async () =>
     {
         string[] connection =
-            ["--endpoints", string.Join(',', Nodes.Select(Url)), "--cacert", Path.Combine(Deploy, "ca.crt"), "--user", $"root:{Password}"];
+            ["--endpoints", string.Join(',', nodes.Select(Url)), "--cacert", Path.Combine(Deploy, "ca.crt"), "--user", $"root:{Password}"];
         return (await LutraProcess.RunAsync(["put", key, "1", "--if-absent", .. connection])).ExitCode is 0 or 4;
     });
 }

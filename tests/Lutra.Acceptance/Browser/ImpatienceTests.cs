@@ -136,7 +136,7 @@ public sealed class ImpatienceTests : IAsyncLifetime
         await Expect(Rows).ToHaveTextAsync(
             [new Regex("^jobswaiter 1for jobs/deploy/1"), new Regex(@"^jobs/deployholderdb1:7\d.* s\d+ min")]);
         await console.ClickAsync("Free jobs/deploy");
-        await Expect(Dialog).ToContainTextAsync("It is held by db1:7");
+        await Expect(Dialog).ToContainTextAsync(new Regex("It is held by db1:7.*Next in line for jobs is the owner of lease 2"));
         await console.ClickAsync("Free");
         await Expect(Rows).ToHaveTextAsync([new Regex("^jobsholder")]);
         console.HasNoComplaints();

@@ -12,7 +12,7 @@ internal static class HistoryRoutes
 {
     private static readonly string[] RangeParameters = ["key", "key_base64", "prefix", "prefix_base64", "from", "from_base64", "to", "to_base64", "page"];
     private static readonly string[] DiffParameters = [.. RangeParameters, "from_revision", "from_time", "to_revision", "to_time", "limit", "consistency"];
-    private static readonly string[] HistoryParameters = [.. DiffParameters, "descending"];
+    private static readonly string[] HistoryParameters = [.. DiffParameters, "descending", "keys_only"];
     private static readonly string[] UndoParameters = [.. RangeParameters, "revision", "dry_run", "drop_ended_leases"];
     private static readonly string[] RevertParameters =
         [.. RangeParameters, "to_revision", "to_time", "until_revision", "until_time", "user", "dry_run", "drop_ended_leases"];
@@ -29,12 +29,13 @@ internal static class HistoryRoutes
     private static async Task ReadAsync(RestCall call)
     {
         var query = call.ParseQuery(HistoryParameters);
+        var keysOnly = query.Flag("keys_only");
         var asked = new HistoryQuery(RangeOf(call, query)) { Descending = query.Flag("descending"), PageSize = PageSize(query), Page = query.Text("page") };
         var from = await RevisionParameter.ReadAsync(call, query, "from_revision", "from_time");
         var to = await RevisionParameter.ReadAsync(call, query, "to_revision", "to_time");
         using var response = new PageResponse(call);
         var page = await response.History.ReadPageAsync(asked with { From = query.Has("from_time") ? from.Next : from, To = to }, query.Consistency(), call.Aborted);
-        await SendAsync(response, page, ToReply);
+        await SendAsync(response, page, change => ToReply(keysOnly ? WithoutValues(change) : change));
     }
 
     private static async Task DiffAsync(RestCall call)
@@ -131,6 +132,12 @@ internal static class HistoryRoutes
         response.SendAsync(
             new DiffReply(from.Value, page.Revision.Value, page.CompactRevision.Value, [.. page.Items.Select(select)], page.Next),
             LutraJson.Lenient.DiffReply);
+
+    private static KeyChange WithoutValues(KeyChange change) => change with
+    {
+        Current = change.Current with { Value = default },
+        Previous = change.Previous is { } previous ? previous with { Value = default } : null,
+    };
 
     private static DifferenceReply ToReply(KeyDifference difference) => new(difference.Before?.ToBody(), difference.After?.ToBody());
 

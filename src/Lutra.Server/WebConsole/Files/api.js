@@ -29,6 +29,9 @@ const statusPatienceMillis = 5000;
 // A response that takes longer is a transfer, behind which others may have to wait.
 const transferMillis = 1000;
 
+// So is a value in a watch, if it arrives in parts of this size.
+const transferBytes = 1000;
+
 // A browser does not tell how far an upload has come, so it gets the time that a link of 16 kbit/s needs.
 const uploadBytesPerMilli = 2;
 
@@ -86,7 +89,13 @@ export const connection = new Connection({
   status: () => call('GET', 'status', { patienceMillis: statusPatienceMillis }),
   async watch(query, signal, onMessage) {
     const { body } = await stream('GET', 'watch', { query, signal });
-    await body?.pipeTo(new WritableStream({ write: onMessage }));
+    await body?.pipeTo(new WritableStream({
+      write(part) {
+        if (part.length >= transferBytes)
+          timeouts.forEach(restart => restart());
+        onMessage();
+      },
+    }));
   },
 });
 

@@ -143,7 +143,8 @@ export class KeyPane {
     const revision = this.#latest?.revision;
     if (!revision || revision === this.#author.revision)
       return;
-    const { changes: [last] } = await get('history', { ...this.range, descending: true, limit: 1 }, this.#ended.signal);
+    const query = { ...this.range, descending: true, limit: 1, keys_only: true };
+    const { changes: [last] } = await get('history', query, this.#ended.signal);
     this.#author = { revision, text: last?.revision === revision ? `Written ${authorOf(last)}` : 'Written before the history begins' };
     this.#renderAbout();
   }
@@ -327,6 +328,8 @@ export class KeyPane {
         throw new Error('Not saved, because the key is no longer the version that you edited.');
       }
       tell('Saved.');
+    } catch (fault) {
+      throw isProblem(fault, 'denied') ? new Error('Not saved, because your roles do not allow this change.', { cause: fault }) : fault;
     } finally {
       this.#isSaving = false;
       this.#reconcile();

@@ -138,10 +138,14 @@ export class LocksPage {
   free(name, [holder, next], since) {
     const nameOf = entry => h('bdi', {}, valueOf(entry) || `the owner of lease ${entry.lease}`);
     const key = { key_base64: holder.key };
+    // An etcd client also waits for the older keys of the locks below its own.
+    const above = this.locks.filter(([other, [first]]) => name.startsWith(`${other}/`) && first.size === 0
+      && first.create_revision > holder.create_revision && first.create_revision < (next?.create_revision ?? Infinity));
     return ask({
       title: ['Free the lock ', h('bdi', {}, name)],
       text: [
         ['It is held by ', nameOf(holder), since?.time && `, for ${ageOf(since)}`, '.', next && [' Next in line is ', nameOf(next), '.']],
+        ...above.map(([other, [first]]) => ['Next in line for ', h('bdi', {}, other), ' is ', nameOf(first), '.']),
         'A holder that is still running may go on with its work until it notices, beside the next one.',
       ],
       button: 'Free',

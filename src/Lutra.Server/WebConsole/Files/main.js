@@ -6,7 +6,7 @@ import { connection, get, onSignedOut, token } from './api.js';
 import { ask, clearMessages, confirmDiscard, h, tell, update } from './dom.js';
 import { loadCodeMirror } from './field.js';
 import { useSecretPatterns } from './secrets.js';
-import { finishSignOut, onSignOutElsewhere, renew, signIn, signOut } from './session.js';
+import { finishSignOut, hasSignedOut, onSignOutElsewhere, renew, renewBlindly, signIn, signOut } from './session.js';
 import { ClusterPage } from './cluster.js';
 import { ClientsPage } from './clients.js';
 import { DataPage } from './data.js';
@@ -52,7 +52,7 @@ async function start() {
   applyTheme(localStorage.getItem(themeName));
   guardPointer();
   onSignedOut(() => requireSignIn(sessionEnded));
-  onSignOutElsewhere(() => caller?.user, () => requireSignIn('You signed out in another tab.'));
+  onSignOutElsewhere(() => caller?.user, followSignOut);
   connection.start(showFreshness);
   addEventListener('hashchange', followLink);
   addEventListener('beforeunload', event => hasEdits() && event.preventDefault());
@@ -62,9 +62,16 @@ async function start() {
   };
   // Also in a hidden tab, whose session is renewed this way.
   while (true) {
+    const renewing = setInterval(renewBlindly, callerMillis, callerMillis);
     await Promise.all([enter(), finishSignOut()]);
+    clearInterval(renewing);
     await new Promise(resolve => setTimeout(resolve, callerMillis));
   }
+}
+
+function followSignOut() {
+  token.set(null);
+  requireSignIn('You signed out in another tab.');
 }
 
 function showFreshness() {
@@ -101,7 +108,10 @@ async function enter() {
   if (bearer !== token.get() || isAskingPassword)
     return;
   useSecretPatterns(found);
-  if (!found.must_sign_in) {
+  if (hasSignedOut(found.user)) {
+    caller ??= found;
+    followSignOut();
+  } else if (!found.must_sign_in) {
     admit(found);
   } else if (bearer || !caller?.must_sign_in) {
     const reason = caller?.must_sign_in ? found.refusal : sessionEnded;

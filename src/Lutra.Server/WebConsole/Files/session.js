@@ -8,12 +8,19 @@ const signOutPatienceMillis = 5000;
 const endingName = `${tokenName}-ending`;
 const ending = () => sessionStorage.getItem(endingName)?.split(' ').filter(Boolean) ?? [];
 
+// A tab that shows another page misses the broadcast, so the time of each user's last sign-out is kept for it.
+const signedInName = `${tokenName}-signed-in`;
+/** @param {string} user */
+const signedOutName = user => `${tokenName}-signed-out ${user}`;
+
 const tabs = new BroadcastChannel(tokenName);
 let isRenewing = false;
 
 /** @type {(name: string, password: string) => Promise<void>} */
-export const signIn = async (name, password) =>
+export async function signIn(name, password) {
   token.set((await call('POST', 'auth/login', { json: { name, password }, isRead: true })).token);
+  sessionStorage.setItem(signedInName, String(Date.now()));
+}
 
 /** A failure needs no message, because the node asks for the renewal again. */
 export async function renew() {
@@ -25,6 +32,15 @@ export async function renew() {
 }
 
 /**
+ * Keeps the session alive while responses wait behind a download. Requests still reach the node then, so it needs no answer.
+ * @param {number} millis When to give the request up, so that such requests do not pile up.
+ */
+export function renewBlindly(millis) {
+  if (token.get())
+    call('POST', 'console/renew', { signal: AbortSignal.timeout(millis) }).catch(() => {});
+}
+
+/**
  * Takes the token from all tabs at once. `finishSignOut` tells the node.
  * @param {string} user
  */
@@ -32,7 +48,8 @@ export function signOut(user) {
   const bearer = token.get() ?? '';
   token.set(null);
   sessionStorage.setItem(endingName, [...ending(), bearer].join(' '));
-  tabs.postMessage({ bearer, user });
+  localStorage.setItem(signedOutName(user), String(Date.now()));
+  tabs.postMessage(bearer);
 }
 
 /** @returns {Promise<boolean>} Whether the node has answered for every token that was given up. */
@@ -50,15 +67,19 @@ export async function finishSignOut() {
 }
 
 /**
- * A JSON Web Token has three parts. It cannot be revoked, so all tabs of its user give up theirs.
+ * Whether the user has signed out since this tab got its JSON Web Token, which has three parts and cannot be revoked.
+ * @param {string | undefined} user
+ */
+export const hasSignedOut = (user = '') => token.get()?.split('.').length === 3
+  && Number(localStorage.getItem(signedOutName(user))) > Number(sessionStorage.getItem(signedInName));
+
+/**
  * @param {() => string | undefined} userOfTab
  * @param {() => void} listener
  */
 export function onSignOutElsewhere(userOfTab, listener) {
-  tabs.onmessage = ({ data: { bearer, user } }) => {
-    if (bearer === token.get() || (token.get()?.split('.').length === 3 && user === userOfTab())) {
-      token.set(null);
-      listener();
-    }
-  };
+  const check = () => hasSignedOut(userOfTab()) && listener();
+  addEventListener('storage', check);
+  addEventListener('pageshow', check);
+  tabs.onmessage = ({ data: bearer }) => bearer === token.get() && listener();
 }
