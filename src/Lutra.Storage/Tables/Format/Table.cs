@@ -280,7 +280,8 @@ internal sealed class Table
     /// <summary>All misses of requests are timed, even without room in the cache. Fast ones of long work would hide them.</summary>
     private void ReadMissed(Span<byte> target, BlockHandle handle)
     {
-        cache.Misses.Add();
+        if (!LookupScope.IsSampling)
+            cache.Misses.Add();
         var began = cache.Latency?.Start() ?? 0;
         ReadInto(target, handle);
         if (!LookupScope.IsDetached)

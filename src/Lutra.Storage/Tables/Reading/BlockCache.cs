@@ -47,7 +47,7 @@ internal sealed class BlockCache(long capacityBytes)
     /// <summary>Includes evicted blocks that readers may still hold.</summary>
     public long UsedBytes => memory.UsedBytes;
 
-    /// <summary>Blocks that were looked for here, and then read from their files.</summary>
+    /// <summary>Blocks that were looked for here, and then read from their files. A sample's do not count.</summary>
     public Counter Misses { get; } = new();
 
     /// <summary>How often there was no room for a block, because readers held the spare memory.</summary>
