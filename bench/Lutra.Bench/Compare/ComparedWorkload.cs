@@ -15,6 +15,7 @@ internal sealed record ComparedWorkload(string Name, string Flags, int Operation
     public static IReadOnlyList<ComparedWorkload> All { get; } =
     [
         new("put-heavy", $"-op=put {Many}", 120_000),
+        new("put-long", $"-op=put {Many} -max-time=170s", 1_000_000),
         new("put-paced", "-op=put -conns=9 -clients=50 -rate=500 -max-time=10s"),
         new("put-large", "-op=put -conns=10 -clients=50 -val-size=16384 -keyspace=20000", 12_000),
         new("put-100k", "-op=put -conns=6 -clients=12 -val-size=100000 -keyspace=3000 -text", 2_400),
