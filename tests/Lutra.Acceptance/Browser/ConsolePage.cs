@@ -16,6 +16,15 @@ internal sealed class ConsolePage : IAsyncDisposable
 
     private const int PatienceMillis = 60_000;
 
+    // A test clicks faster than anybody reads, so the console would take a click at the place of the previous one for a double click.
+    private const string SecondBetweenClicks = """
+        {
+          let clicks = 0;
+          const delay = event => Object.defineProperty(event, 'timeStamp', { value: event.timeStamp + 1000 * ++clicks });
+          addEventListener('click', delay, { capture: true });
+        }
+        """;
+
     private readonly IPlaywright playwright;
     private readonly IBrowser browser;
     private readonly List<string> complaints;
@@ -50,6 +59,7 @@ internal sealed class ConsolePage : IAsyncDisposable
         });
         var context = await browser.NewContextAsync();
         context.SetDefaultTimeout(PatienceMillis);
+        await context.AddInitScriptAsync(SecondBetweenClicks);
         var page = await context.NewPageAsync();
         var complaints = new List<string>();
         page.Console += (_, message) => complaints.Add(message.Text);
