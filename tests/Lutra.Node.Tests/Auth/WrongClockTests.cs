@@ -27,8 +27,15 @@ public sealed class WrongClockTests : IDisposable
         {
             var options = new LutraNodeOptions
             {
-                Label = $"{at + 1}", Directory = folder, Address = peers[at], Peers = peers, ListenForPeers = true, BcryptCost = 4,
-                SegmentSizeBytes = 4 << 20, ElectionTimeoutMillis = 3000, RequestTimeoutMillis = 120_000,
+                Label = $"{at + 1}",
+                Directory = folder,
+                Address = peers[at],
+                Peers = peers,
+                ListenForPeers = true,
+                BcryptCost = 4,
+                SegmentSizeBytes = 4 << 20,
+                ElectionTimeoutMillis = 3000,
+                RequestTimeoutMillis = 120_000,
             };
             return LutraNode.StartAsync(options with { Tuning = options.Tuning with { Time = time } });
         }
