@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Lutra.Abstractions.StateMachines.Log;
 
 namespace Lutra.Extensions.Tests.Upgrades;
 
@@ -28,35 +29,44 @@ public sealed class OldStateMachineTests
             await Poll.UntilAsync(async () => await node.GetAsync("seats/log/head") is { Version: > 1 });
         }
 
-        await WriteNotesAsync(node);
-
-        var changes = await node.History.ReadAsync(new HistoryQuery(KeyRange.All)).ToListAsync();
-        var writes = changes.Select(each => new Write(
-            each.Revision.Value, Encoding.UTF8.GetString(each.Key.Span), each.Kind == ChangeKind.Delete ? null : each.Current.Text()));
-        var recorded = JsonSerializer.Serialize(writes.OrderBy(write => write.Revision), Indented);
+        var recorded = JsonSerializer.Serialize(await WriteNotesAsync(node), Indented);
         if (Environment.GetEnvironmentVariable("LUTRA_RECORD") is { Length: > 0 } release)
             await File.WriteAllLinesAsync(FileOf(release), [recorded]);
         await AssertReadAsync(recorded);
     }
 
     // Leaves the notes of a refused command, of a roll call, of a copy that differs, and of an invitation.
-    private static async Task WriteNotesAsync(LutraNode node)
+    // Returns all writes up to the invitation, because the snapshot that follows it replaces the notes.
+    private static async Task<Write[]> WriteNotesAsync(LutraNode node)
     {
-        // It stays open, because after its last snapshot there would be no reason for an invitation.
+        // The copies stay open, because one that stops gets a snapshot stored, which leaves no reason for an invitation.
         await using var writer = await OpenAsync(node, Timeout.InfiniteTimeSpan);
         await writer.SubmitAsync(new Reserve("bob"));
         await Assert.ThrowsAsync<InvalidOperationException>(async () => await writer.SubmitAsync(new Reserve("ann")));
-        await Poll.UntilAsync(async () => await node.ListAsync("seats/log/").AnyAsync(IsRollCall));
+        await WritesUntilAsync(node, NoteKind.RollCall);
 
-        await using (var canary = await OpenAsync<OneSeat>(node, Timeout.InfiniteTimeSpan))
-            await Assert.ThrowsAsync<InvalidOperationException>(async () => await canary.SubmitAsync(new Reserve("ann")));
+        await using var canary = await OpenAsync<OneSeat>(node, Timeout.InfiniteTimeSpan);
+        await Assert.ThrowsAsync<InvalidOperationException>(async () => await canary.SubmitAsync(new Reserve("ann")));
 
-        var written = node.Revision;
         await using var reader = await OpenAsync(node, snapshotAfter: TimeSpan.FromMilliseconds(1));
-        await Poll.UntilAsync(() => node.Revision > written);
-
-        static bool IsRollCall(KeyValue batch) => batch.Text().Contains("\"enable\":-6", StringComparison.Ordinal);
+        return await WritesUntilAsync(node, NoteKind.Invitation);
     }
+
+    private static async Task<Write[]> WritesUntilAsync(LutraNode node, NoteKind note)
+    {
+        await Poll.UntilAsync(async () => (await ReadWritesAsync(node)).Any(HasNote));
+        var writes = await ReadWritesAsync(node);
+        var last = writes.First(HasNote).Revision;
+        return [.. writes.Where(write => write.Revision <= last)];
+
+        bool HasNote(Write write) => write.Value?.Contains($"\"enable\":-{(int)note},", StringComparison.Ordinal) == true;
+    }
+
+    private static async Task<List<Write>> ReadWritesAsync(LutraNode node) => await node.History.ReadAsync(new HistoryQuery(KeyRange.All))
+        .Select(each => new Write(
+            each.Revision.Value, Encoding.UTF8.GetString(each.Key.Span), each.Kind == ChangeKind.Delete ? null : each.Current.Text()))
+        .OrderBy(write => write.Revision)
+        .ToListAsync();
 
     private static string FileOf(string release) =>
         Path.Combine(Repository.Root(), "tests", "Lutra.Extensions.Tests", "Upgrades", $"state-machine-{release}.json");
