@@ -49,7 +49,11 @@ internal static class LeasePages
         var statuses = await StatusesAsync(call, isByTime ? ids : ids.Take(limit));
         var leases = new List<LeaseView>();
         foreach (var status in statuses.OrderBy(status => isByTime ? status.TtlSeconds : 0).Take(limit))
-            leases.Add(await DescribeAsync(call, status, KeysInList, key => Contains(key, IdsIn(text).Contains(status.Lease) ? "" : text)));
+        {
+            var wanted = IdsIn(text).Contains(status.Lease) ? "" : text;
+            leases.Add(await DescribeAsync(call, status, KeysInList, key => Contains(key, wanted)));
+        }
+
         await ConsoleReply.SendAsync(call, new LeaseList(leases, ids.Count), ConsoleJson.Default.LeaseList);
     }
 

@@ -23,7 +23,6 @@ internal sealed class StoredEnvironment(ILutraClient client, string[] prefixes, 
     private const int VariableBytesMax = 128 * 1024;
     private const int TotalBytesMax = 1024 * 1024;
 
-
     // No read has more, so a full cache costs at most one read's decryptions.
     private const int DecryptedMax = StoredSettings.KeysMax;
 
