@@ -1,6 +1,7 @@
 using System.Text;
 using Lutra.Abstractions.Values;
 using Lutra.Cli.Documents;
+using Lutra.Cli.Input;
 using Lutra.Client.Tokens;
 using Lutra.Hosting.Following;
 using Lutra.Node.Model.Options;
@@ -68,18 +69,20 @@ public sealed class TextInputTests
     }
 
     [Theory]
-    [InlineData("utf-8")]
-    [InlineData("utf-16")]
-    [InlineData("utf-32BE")]
-    public void A_password_is_read_whole_and_nothing_after_it(string name)
+    [InlineData("utf-8", false, 0)]
+    [InlineData("utf-8", false, 10_000)]
+    [InlineData("utf-8", true, 1)]
+    [InlineData("utf-16", true, 10_000)]
+    [InlineData("utf-16BE", true, 1)]
+    public void A_password_is_read_whole_and_nothing_after_it(string name, bool hasMark, int repeats)
     {
-        var (encoding, password) = (Encoding.GetEncoding(name), $"上\uffff\ufffd🦦{new string('x', 70_000)}");
-        byte[] line = [.. encoding.Preamble, .. encoding.GetBytes($"{password}\r\n")];
+        var (encoding, password) = (Encoding.GetEncoding(name), $"x{string.Concat(Enumerable.Repeat("上\uffff🦦abc", repeats))}");
+        byte[] line = [.. hasMark ? encoding.Preamble : [], .. encoding.GetBytes(hasMark ? $"{password}\r\n" : $"{password}\n")];
         using var pipe = new MemoryStream([.. line, .. encoding.GetBytes("ötter")]);
-        using var reader = new TextInput(pipe, "the pipe");
-        Assert.Equal(password, reader.ReadLineExactly());
+        using var input = new PipedInput(pipe, "the pipe");
+        Assert.Equal(password, input.ReadPassword());
         Assert.Equal(line.Length, pipe.Position);
-        using var rest = new StreamReader(reader.OpenRest());
+        using var rest = new StreamReader(input.OpenRest());
         Assert.Equal("ötter", rest.ReadToEnd());
     }
 

@@ -6,7 +6,6 @@ namespace Lutra.Abstractions.Values;
 /// Reads text that people have saved or piped: UTF-8, unless a byte order mark says otherwise. Anything else ends the reading with a
 /// <see cref="LutraException"/>, because replaced characters would silently merge different keys or passwords.
 /// </summary>
-/// <remarks><see cref="StreamReader"/> replaces invalid characters after a mark, and takes more of a pipe than was asked for.</remarks>
 /// <param name="source">The name of the input in messages.</param>
 internal sealed class TextInput(Stream input, string source) : TextReader
 {
@@ -18,20 +17,18 @@ internal sealed class TextInput(Stream input, string source) : TextReader
 
     private const int LineLengthMax = 16 * 1024 * 1024;
 
-    // All throw on invalid input. A mark comes before those that it begins with.
-    private static readonly Encoding[] Encodings =
-    [
-        new UTF32Encoding(false, true, true), new UTF32Encoding(true, true, true),
-        new UnicodeEncoding(false, true, true), new UnicodeEncoding(true, true, true),
-        new UTF8Encoding(true, true), new UTF8Encoding(false, true),
-    ];
+    // Unicode reserves it for use within a program. An exception would come too early, because the reader decodes a whole buffer ahead.
+    private const char InvalidUtf8 = '\ufdd0';
 
-    private readonly Queue<char> decoded = new();
-    private Stream bytes = input;
-    private Encoding? encoding;
-    private Decoder? decoder;
+    private static readonly Encoding Utf8 =
+        Encoding.GetEncoding("utf-8", EncoderFallback.ExceptionFallback, new DecoderReplacementFallback($"{InvalidUtf8}"));
+
+    private readonly StreamReader reader = new(input, Utf8);
     private int lines;
     private bool isAfterCarriageReturn;
+
+    /// <summary>The encoding of what has been read. It throws on invalid input.</summary>
+    public Encoding Encoding => StrictEncodingOf(reader);
 
     public static string Decode(byte[] bytes, string source)
     {
@@ -41,48 +38,44 @@ internal sealed class TextInput(Stream input, string source) : TextReader
 
     public static string ReadFile(string path) => Decode(File.ReadAllBytes(path), path);
 
-    /// <summary>The encoding of a text that begins so. Its preamble is the mark that the text has.</summary>
+    /// <summary>The <see cref="Encoding"/> of a text that begins so, for parsers of bytes. Its preamble is the text's mark.</summary>
     /// <exception cref="InvalidDataException">It is not text.</exception>
     public static Encoding EncodingOf(byte[] start)
     {
-        var found = Encodings.First(each => start.AsSpan().StartsWith(each.Preamble));
-        return found is UTF8Encoding && Array.IndexOf(start, (byte)0) >= 0 ? throw new InvalidDataException($"{ZeroBytes}.") : found;
+        using var lenient = new StreamReader(new MemoryStream(start), new UTF8Encoding(encoderShouldEmitUTF8Identifier: false));
+        return lenient.ReadToEnd().Contains('\0', StringComparison.Ordinal)
+            ? throw new InvalidDataException($"{ZeroBytes}.")
+            : StrictEncodingOf(lenient);
     }
 
-    /// <summary>The input after the last line. It is converted to UTF-8 if a mark has named another encoding.</summary>
-    public Stream OpenRest() => encoding is null or UTF8Encoding ? bytes : Encoding.CreateTranscodingStream(bytes, encoding, Encoding.UTF8);
-
-    public override int Read()
+    public override int Read() => reader.Read() switch
     {
-        try
-        {
-            while (decoded.Count == 0 && DecodeMore())
-            {
-            }
-        }
-        catch (Exception fault) when (fault is DecoderFallbackException or InvalidDataException)
-        {
-            throw Unreadable(fault is InvalidDataException ? ZeroBytes : encoding is UTF8Encoding ? NotUtf8 : NotUtf16);
-        }
+        0 => throw Unreadable(ZeroBytes),
+        InvalidUtf8 => throw Unreadable(NotUtf8),
 
-        return !decoded.TryDequeue(out var next) ? -1 : next == 0 ? throw Unreadable(ZeroBytes) : next;
-    }
+        // The encodings that the reader chooses by itself replace what is invalid.
+        '\ufffd' when reader.CurrentEncoding is not UTF8Encoding => throw Unreadable(NotUtf16),
+        var next => next,
+    };
 
     /// <summary>Never waits for more than the line, so lines can be typed into a pipe.</summary>
-    public override string? ReadLine()
-    {
-        bytes = bytes as BufferedStream ?? new BufferedStream(bytes);
-        return ReadLine(endsAtCarriageReturn: true);
-    }
+    public override string? ReadLine() => ReadLine(endsAtCarriageReturn: true);
 
-    /// <summary>Reads through the next line feed, and takes no byte after it, because another process may read those.</summary>
-    public string? ReadLineExactly() => ReadLine(endsAtCarriageReturn: false)?.TrimEnd('\r');
+    /// <summary>Reads a line with all of its ending, for input that does not go on as lines.</summary>
+    public string? ReadThroughLineFeed() => ReadLine(endsAtCarriageReturn: false)?.TrimEnd('\r');
 
     protected override void Dispose(bool disposing)
     {
         if (disposing)
-            bytes.Dispose();
+            reader.Dispose();
         base.Dispose(disposing);
+    }
+
+    private static Encoding StrictEncodingOf(StreamReader text)
+    {
+        var strict = (Encoding)text.CurrentEncoding.Clone();
+        (strict.DecoderFallback, strict.EncoderFallback) = (DecoderFallback.ExceptionFallback, EncoderFallback.ExceptionFallback);
+        return strict;
     }
 
     private string? ReadLine(bool endsAtCarriageReturn)
@@ -103,33 +96,6 @@ internal sealed class TextInput(Stream input, string source) : TextReader
 
         // Joined files may have a mark in the middle.
         return line.ToString().TrimStart('\ufeff');
-    }
-
-    /// <summary>Decodes one byte, or at first as many as it takes to tell the encoding. False at the end.</summary>
-    private bool DecodeMore()
-    {
-        if (decoder is null)
-        {
-            byte[] start = [];
-            while (Encodings.Any(each => each.Preamble.Length > start.Length && each.Preamble.StartsWith(start))
-                && bytes.ReadByte() is >= 0 and var first)
-                start = [.. start, (byte)first];
-            encoding = EncodingOf(start);
-            decoder = encoding.GetDecoder();
-            Decode(start.AsSpan(encoding.Preamble.Length), isEnd: false);
-            return true;
-        }
-
-        var next = bytes.ReadByte();
-        Decode(next < 0 ? [] : [(byte)next], isEnd: next < 0);
-        return next >= 0;
-    }
-
-    private void Decode(ReadOnlySpan<byte> piece, bool isEnd)
-    {
-        Span<char> characters = stackalloc char[4];
-        foreach (var character in characters[..decoder!.GetChars(piece, characters, isEnd)])
-            decoded.Enqueue(character);
     }
 
     private LutraException Unreadable(string cause) =>

@@ -33,8 +33,7 @@ internal static class PasswordInput
         return typed.ToString();
     }
 
-    private static string Read(string prompt) =>
-        Checked(Console.IsInputRedirected ? StandardInput.Lines.ReadLineExactly() : Prompt(prompt));
+    private static string Read(string prompt) => Checked(Console.IsInputRedirected ? StandardInput.ReadPassword() : Prompt(prompt));
 
     private static string Checked(string? password) => password is { Length: > 0 } given
         ? given

@@ -9,12 +9,14 @@ namespace Lutra.Cli.Input;
 /// </summary>
 internal static class StandardInput
 {
-    private static TextInput input = new(Stream.Null, "");
+    private static PipedInput input = new(Stream.Null, "");
 
     /// <summary>Set while a command runs at a prompt, whose further commands it must not take for a value, a file or a password.</summary>
     public static bool IsReserved { get; set; }
 
-    public static TextInput Lines => IsReserved
+    public static TextInput Lines => Unreserved.Lines;
+
+    private static PipedInput Unreserved => IsReserved
         ? throw new LutraException(
             LutraError.InvalidArgument, "At the prompt, a command cannot read standard input. Give the value or the file as an argument.")
         : input;
@@ -22,13 +24,16 @@ internal static class StandardInput
     /// <summary>Opens the input, and makes the console read a redirected one through <see cref="Lines"/>.</summary>
     public static void Install()
     {
-        input = new TextInput(Console.OpenStandardInput(), "standard input");
+        input = new PipedInput(Console.OpenStandardInput(), "standard input");
         if (Console.IsInputRedirected)
-            Console.SetIn(input);
+            Console.SetIn(input.Lines);
     }
 
-    /// <summary>The bytes after the password, if one was read.</summary>
-    public static Stream OpenRest() => Lines.OpenRest();
+    /// <inheritdoc cref="PipedInput.ReadPassword"/>
+    public static string? ReadPassword() => Unreserved.ReadPassword();
+
+    /// <inheritdoc cref="PipedInput.OpenRest"/>
+    public static Stream OpenRest() => Unreserved.OpenRest();
 
     /// <summary>Reads a value. It may contain any bytes, unless the password before it was in UTF-16.</summary>
     public static async Task<byte[]> ReadValueAsync(CancellationToken cancellationToken)
