@@ -5,12 +5,17 @@ namespace Lutra.Server.Transport.Http2;
 /// receive window is restored as data arrive, and that of a stream is derived from what the stream has buffered. Guarded by the connection's lock.
 /// </summary>
 /// <param name="streamWindowBytes">What a stream may buffer, unless its handler expects more.</param>
-internal sealed class FlowControl(FrameOutput output, int streamWindowBytes)
+internal sealed class FlowControl(FrameOutput output, int streamWindowBytes, TimeProvider time)
 {
     /// <summary>It bounds no memory, and only has to cover the data in flight.</summary>
     public const int ConnectionWindowBytes = 4 * 1024 * 1024;
 
+    // A client pings a server that is silent. Behind a slow upload, the ping would arrive too late, and the client would hang up.
+    private const int UploadBytesMin = 8 * 1024;
+    private static readonly TimeSpan UploadSilenceMax = TimeSpan.FromSeconds(1);
+
     private int receivedBytes;
+    private long restoredAt = time.GetTimestamp();
     private long sendWindow = FrameHeader.FirstWindowBytes;
     private long initialSendWindow = FrameHeader.FirstWindowBytes;
     private StreamWindows? widest;
@@ -30,10 +35,11 @@ internal sealed class FlowControl(FrameOutput output, int streamWindowBytes)
     public void Received(int bytes)
     {
         receivedBytes += bytes;
-        if (receivedBytes < ConnectionWindowBytes / 4)
+        var isSlowUpload = bytes >= UploadBytesMin && time.GetElapsedTime(restoredAt) >= UploadSilenceMax;
+        if (receivedBytes < ConnectionWindowBytes / 4 && !isSlowUpload)
             return;
         output.WriteWindowUpdate(0, receivedBytes);
-        receivedBytes = 0;
+        (receivedBytes, restoredAt) = (0, time.GetTimestamp());
     }
 
     /// <returns>False if the client has exceeded the stream's window.</returns>

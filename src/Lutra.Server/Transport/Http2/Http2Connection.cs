@@ -33,7 +33,7 @@ internal sealed class Http2Connection
     {
         (Transport, Client, Limits, this.create, this.time) = (transport, client, limits, create, time);
         Output = new FrameOutput(transport.Transport.Output, transport.Features.Get<SocketWriter>(), Gate, client, () => Queue!.Resume());
-        Flow = new FlowControl(Output, limits.StreamWindowBytes);
+        Flow = new FlowControl(Output, limits.StreamWindowBytes, time);
         Streams = new StreamTable(this, time);
         Queue = new SendQueue(Output, Flow, Streams.ResponseEnded);
         lastReceived = time.GetTimestamp();
