@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text.RegularExpressions;
 
 namespace Lutra.Server.Diffs;
@@ -25,6 +26,9 @@ internal static partial class SecretMask
 
     // The furthest that a form looks beyond the beginning of a secret to recognize it: the password in a URL, up to its @.
     private const int LookaheadMax = 260;
+
+    // The length of "encryption-", which is the most that a secret's name has before its stem.
+    private const int BeforeStemMax = 11;
 
     // A backreference that ignores case would leave the whole expression to the interpreter, which is many times slower.
     private const string SameQuote = @"(?-i:\k<quote>)";
@@ -79,6 +83,11 @@ internal static partial class SecretMask
     private const string Unquoted = $"(?= (?<secret>{InOdbcBraces}|{HereDocument})? ) (?= ({OnNextLine})? )"
         + $"(?= (?<secret>{InBrackets})? ) (?<secret>{WholeLine}|{InBrackets}|{Bare})";
 
+    // Every form begins with its line, or shortly before one of these. To try it at each position would take ten times as long.
+    private static readonly SearchValues<string> Stems = SearchValues.Create(
+        ["pass", "pwd", "secret", "token", "credential", "connection", "key", "dsn", "://", "-----BEGIN", "\n"],
+        StringComparison.OrdinalIgnoreCase);
+
     /// <summary>The value with asterisks for its secrets. It keeps its length and its lines, so positions in it stay valid.</summary>
     public static string Hide(string key, string value)
     {
@@ -105,7 +114,7 @@ internal static partial class SecretMask
     }
 
     /// <summary>Whether a text has the name of a secret anywhere, or something that has the form of one.</summary>
-    public static bool IsMentionedIn(string text) => Name().IsMatch(text) || Content().IsMatch(text);
+    public static bool IsMentionedIn(string text) => Name().IsMatch(text) || FindContent(text, 0).Success;
 
     /// <summary>The key without a folder that only mentions a secret, as <c>token-service/</c> does, but not <c>secrets/</c>.</summary>
     public static string NameWithin(string folder, string key) =>
@@ -117,7 +126,7 @@ internal static partial class SecretMask
     private static IEnumerable<Range> SecretsIn(string value)
     {
         var openEnds = new List<int>();
-        var found = Content().Match(value);
+        var found = FindContent(value, 0);
         while (found.Success)
         {
             var readings = found.Groups["secret"].Captures;
@@ -132,7 +141,18 @@ internal static partial class SecretMask
 
             foreach (Capture reading in readings)
                 yield return reading.Index..(reading.Index + reading.Length);
-            found = Content().Match(value, Math.Max(start, found.Index + 1));
+            found = FindContent(value, Math.Max(start, found.Index + 1));
+        }
+    }
+
+    private static Match FindContent(string value, int start)
+    {
+        for (var at = start; ;)
+        {
+            var found = Content().Match(value, at);
+            if (found.Success || value.AsSpan(at).IndexOfAny(Stems) is not (>= 0 and var stem))
+                return found;
+            at += Math.Max(1, stem - BeforeStemMax);
         }
     }
 
@@ -144,10 +164,12 @@ internal static partial class SecretMask
 
     [GeneratedRegex(
         $$"""
+        \G (
           (?-x:{{BeforeField}}) ( {{ClosingQuote}} | {{Quoted}} | {{Unquoted}} )
         | (?-x:{{BeforeUrlPassword}}) (?<secret>[^\s"]{1,256}) (?=@)
         | (?-x:{{BeforePrivateKey}}) (?<secret>[\s\S]*?) (?=-----END|\z)
         | (?-x:{{BeforeBase64Line}}) (?<secret>.*)
+        )
         """,
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.Multiline | RegexOptions.IgnorePatternWhitespace
         | RegexOptions.ExplicitCapture)]

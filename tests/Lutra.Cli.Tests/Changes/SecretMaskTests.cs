@@ -23,6 +23,21 @@ public sealed class SecretMaskTests
         }
     }
 
+    // The patterns are only tried near the stems of names, which are listed apart from them.
+    [Fact]
+    public void Every_name_is_found_anywhere_in_a_line()
+    {
+        var words = Regex.Matches(SecretMask.NamePattern, "[a-z]{3,}").Select(word => word.Value).Concat(["password", "licence", ""]);
+        var pattern = new Regex(SecretMask.ContentPattern, RegexOptions.IgnoreCase | RegexOptions.Multiline);
+        string[] texts =
+        [
+            .. from first in words from joint in (string[])["", "/", "_"] from second in words
+               select $"some words before {first}{joint}{second.ToUpperInvariant()}=hunter2",
+        ];
+        Assert.Contains("some words before encryption/KEY=hunter2", texts.Where(text => pattern.IsMatch(text)));
+        Assert.DoesNotContain(texts, text => pattern.IsMatch(text) == SecretMask.Hide("", text).EndsWith('2'));
+    }
+
     [Fact]
     public void Masking_the_start_does_not_read_the_rest()
     {
