@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text;
 using System.Text.RegularExpressions;
 using Lutra.Abstractions.Documents;
 
@@ -34,7 +36,7 @@ internal sealed partial class TextSearch(string text)
         var at = value.IndexOf(text, StringComparison.OrdinalIgnoreCase);
         if (at >= 0 || escapings == 0 || !Escape().IsMatch(value))
             return at;
-        at = IndexIn(Escape().Replace(value, static escape => Regex.Unescape(escape.Value)), escapings - 1);
+        at = IndexIn(Unescape(value), escapings - 1);
         foreach (var escape in Escape().EnumerateMatches(value))
         {
             if (escape.Index >= at)
@@ -44,6 +46,29 @@ internal sealed partial class TextSearch(string text)
 
         return at;
     }
+
+    private static string Unescape(string value)
+    {
+        var (plain, copied) = (new StringBuilder(value.Length), 0);
+        foreach (var escape in Escape().EnumerateMatches(value))
+        {
+            plain.Append(value, copied, escape.Index - copied).Append(CharacterOf(value.AsSpan(escape.Index + 1, escape.Length - 1)));
+            copied = escape.Index + escape.Length;
+        }
+
+        return plain.Append(value.AsSpan(copied)).ToString();
+    }
+
+    private static char CharacterOf(ReadOnlySpan<char> escape) => escape[0] switch
+    {
+        'u' => (char)ushort.Parse(escape[1..], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture),
+        'b' => '\b',
+        'f' => '\f',
+        'n' => '\n',
+        'r' => '\r',
+        't' => '\t',
+        var itself => itself,
+    };
 
     [GeneratedRegex("""\\(?:u[0-9A-Fa-f]{4}|["\\/bfnrt])""")]
     private static partial Regex Escape();

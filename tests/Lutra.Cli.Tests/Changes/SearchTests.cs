@@ -63,6 +63,7 @@ public sealed class SearchTests : IAsyncLifetime
     [InlineData("k9+Qx/7w==", @"""k9\u002BQx\/7w==""")]
     [InlineData("Zürich 🦦", @"""Z\u00FCrich \ud83e\udda6""")]
     [InlineData(@"files\new", @"""files\\new""")]
+    [InlineData("a\b\f\n\r\t/b", @"""a\b\f\n\r\t\/b""")]
     [InlineData("a&b", @"""{\""url\"":\""a\\u0026b\""}""")]
     public void Text_that_JSON_has_escaped_is_found_and_shown_as_it_is_stored(string text, string json)
     {
