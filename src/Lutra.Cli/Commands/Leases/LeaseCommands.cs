@@ -153,9 +153,8 @@ internal sealed class LeaseListCommand() : ClientCommand("list", "Lists the ids 
         var leases = await client.LeasesAsync(cancellationToken);
         if (writer.IsJson)
             ResultWriter.Json(new JsonArray([.. leases.Select(lease => (JsonNode)lease)]));
-        else
-            foreach (var lease in leases)
-                Console.Out.WriteLine(lease);
+        else if (leases.Length > 0)
+            Console.Out.WriteLine(string.Join(Console.Out.NewLine, leases));
         return ExitCode.Ok;
     }
 }
