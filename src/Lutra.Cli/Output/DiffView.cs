@@ -2,7 +2,6 @@ using System.Text;
 using Lutra.Abstractions.Documents;
 using Lutra.Abstractions.Values;
 using Lutra.Server.Diffs;
-using Spectre.Console;
 
 namespace Lutra.Cli.Output;
 
@@ -22,8 +21,6 @@ internal sealed class DiffView(DiffLimits limits, int keysInDetail, string? opti
     private long keys;
 
     public bool IsWhole => limits == DiffLimits.None;
-
-    private static bool HasColour => ResultWriter.Styled.Profile.Capabilities is { Ansi: true, ColorSystem: not ColorSystem.NoColors };
 
     /// <summary>For every change of every key, also in a pipe. It masks nothing.</summary>
     public static DiffView Whole() => new(DiffLimits.None, int.MaxValue, null);
@@ -92,7 +89,7 @@ internal sealed class DiffView(DiffLimits limits, int keysInDetail, string? opti
 
         Console.Out.WriteLine(heading.TrimEnd());
         foreach (var line in LinesOf(diff))
-            (HasColour ? StandardStreams.RawOut : Console.Out).WriteLine(Indent + line);
+            (ResultWriter.HasColour ? StandardStreams.RawOut : Console.Out).WriteLine(Indent + line);
     }
 
     /// <summary>The first change, on one line.</summary>
@@ -140,7 +137,7 @@ internal sealed class DiffView(DiffLimits limits, int keysInDetail, string? opti
 
     private static string TextOf(DiffLine line)
     {
-        if (!HasColour || line.Sign == ' ')
+        if (!ResultWriter.HasColour || line.Sign == ' ')
             return $"{line.Sign} {string.Concat(line.Parts.Select(part => part.Text))}";
 
         // Reverse video also shows a changed space. In a line that has changed as a whole, it would tell nothing.
@@ -156,7 +153,7 @@ internal sealed class DiffView(DiffLimits limits, int keysInDetail, string? opti
         return masked == text ? key : key with { Value = Encoding.UTF8.GetBytes(masked) };
     }
 
-    private static string Dim(string text) => HasColour ? $"\e[2m{text}\e[0m" : text;
+    private static string Dim(string text) => ResultWriter.HasColour ? $"\e[2m{text}\e[0m" : text;
 
     private static bool IsShort(ReadOnlySpan<byte> value) =>
         value.Length <= ShortValueBytes && !value.Contains((byte)'\n') && value.Trim((byte)' ').Length == value.Length;

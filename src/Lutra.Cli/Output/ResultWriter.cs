@@ -20,6 +20,9 @@ internal sealed class ResultWriter(OutputFormat asked)
         ColorSystem = Console.IsOutputRedirected ? ColorSystemSupport.NoColors : ColorSystemSupport.Detect,
     });
 
+    /// <summary>Whether escape sequences for colours may be written to <see cref="StandardStreams.RawOut"/>.</summary>
+    public static bool HasColour => Styled.Profile.Capabilities is { Ansi: true, ColorSystem: not ColorSystem.NoColors };
+
     public bool IsJson => asked == OutputFormat.Json;
 
     public bool IsTable => asked == OutputFormat.Table || (asked == OutputFormat.Auto && !Console.IsOutputRedirected);

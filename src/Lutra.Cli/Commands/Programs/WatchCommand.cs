@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using Lutra.Abstractions.Failures;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Spectre.Console;
 
 namespace Lutra.Cli.Commands.Programs;
 
@@ -85,8 +84,8 @@ internal sealed class WatchCommand : JobCommand
         var before = change.Previous is null ? "" : $"\t(was {ResultWriter.Text(change.Previous.Value.Span)})";
         var line = change.IsDelete ? $"\t{name}{before}" : $"\t{name}\t{ResultWriter.Text(change.Current.Value.Span)}{before}";
         var word = change.IsDelete ? "DELETE" : "PUT";
-        if (writer.IsTable)
-            ResultWriter.Styled.MarkupLineInterpolated($"[{(change.IsDelete ? "red" : "green")}]{word}[/]{line}");
+        if (writer.IsTable && ResultWriter.HasColour)
+            StandardStreams.RawOut.WriteLine($"{(change.IsDelete ? "\e[31m" : "\e[32m")}{word}\e[0m{line}");
         else
             Console.Out.WriteLine(word + line);
     }
