@@ -82,7 +82,19 @@ public sealed class InstallTests
         using var minio = await Minio.StartAsync();
         await user.BuildAsync("Backup");
         string[] settings = ["--environment=Development", "--Lutra:Backup:Destination=s3://bucket/prefix"];
-        await user.RunAsync([.. minio.With(), "dotnet", "Backup/bin/Debug/net10.0/Backup.dll", .. settings]);
-        Assert.Contains("otter", await user.RunAsync([.. minio.With(), .. LutraProcess.Program, "backup", "export", "s3://bucket/prefix"]), StringComparison.Ordinal);
+        string[] export = [.. minio.With(), .. LutraProcess.Program, "backup", "export", "s3://bucket/prefix"];
+        using var app = user.Start([.. minio.With(), "dotnet", "Backup/bin/Debug/net10.0/Backup.dll", .. settings]);
+        await Poll.UntilAsync(CanExportAsync, () => app.Output);
+        app.EndInput();
+        await app.ExitedAsync(TimeSpan.FromMinutes(2));
+        Assert.Equal(0, app.ExitCode);
+        Assert.Contains("otter", await user.RunAsync(export), StringComparison.Ordinal);
+
+        async Task<bool> CanExportAsync()
+        {
+            using var attempt = user.Start(export);
+            await attempt.ExitedAsync(TimeSpan.FromMinutes(2));
+            return attempt.ExitCode == 0;
+        }
     }
 }

@@ -99,9 +99,11 @@ public sealed class SlowResponseTests
     {
         var options = new LutraClientOptions { Endpoints = [new Uri("http://a:1")], Time = time };
         await using var client = new LutraClient(options, new Link(transport, limits, valueBytes ?? (_ => 20 * PieceBytes), send));
-        var listing = client.ListAsync("").SingleAsync().AsTask();
-        await time.DriveAsync(listing);
-        return (await listing).Value.Length;
+        await using var keys = client.ListAsync("").GetAsyncEnumerator();
+        var first = keys.MoveNextAsync().AsTask();
+        await time.DriveAsync(first);
+        Assert.True(await first);
+        return keys.Current.Value.Length;
     }
 
     private sealed class Link(LutraTransport transport, List<long> limits, Func<long, int> valueBytes, Func<byte[], PipeWriter, Task> send)

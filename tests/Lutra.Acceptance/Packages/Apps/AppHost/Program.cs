@@ -1,5 +1,4 @@
 // Starts the application, stops and restarts nodes as the dashboard does, and prints what it sees.
-using Lutra.Abstractions.Values;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 var builder = DistributedApplication.CreateBuilder(args);

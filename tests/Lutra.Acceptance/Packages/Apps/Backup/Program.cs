@@ -5,8 +5,7 @@ builder.AddLutraNode(settings => settings.Backup.AddScheme("s3", url => new S3De
 using var host = builder.Build();
 await host.StartAsync();
 var node = host.Services.GetRequiredService<LutraNode>();
-while ((await node.ReportAsync(TimeSpan.FromMinutes(1))).Backup is { Oldest: null, Failure: null })
-    await Task.Delay(100);
+Console.ReadLine(); // until the backup has its first base copy
 await node.PutAsync("name", "otter");
 await host.StopAsync();
 
