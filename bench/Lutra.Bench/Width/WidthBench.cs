@@ -3,6 +3,10 @@ using System.Text.Json;
 using Lutra.Bench.Compare;
 using Lutra.Bench.Load;
 using Lutra.Client;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 
 namespace Lutra.Bench.Width;
 
@@ -11,6 +15,7 @@ internal sealed class WidthBench(string lutra, RealCluster cluster, int keys)
 {
     private const int Callers = 64;
     private const int SettingsMax = 4000;
+    private const int Reloads = 20;
     private const int RangesOfRole = 1000;
     private const int SlowBytesPerSecond = 2_000_000;
     private const string Password = "secret";
@@ -43,8 +48,10 @@ internal sealed class WidthBench(string lutra, RealCluster cluster, int keys)
         await using var cluster = await Stores.Lutra(lutra, directory.Path, nodes: 1, "--bcrypt-cost=4").StartedAsync();
         var bench = new WidthBench(lutra, cluster, keys);
         await bench.MeasureListingsAsync();
+        await bench.MeasureOtherShapesAsync();
         await bench.MeasureLargeValuesAsync();
         await bench.MeasureReviewsAsync();
+        await bench.MeasureOptionsAsync();
         await bench.MeasureUpdatesAsync();
         await bench.MeasureUsersAsync();
         return bench.costs;
@@ -73,6 +80,20 @@ internal sealed class WidthBench(string lutra, RealCluster cluster, int keys)
         await CommandAsync("import, with its check and review", "import export.jsonl");
     }
 
+    private async Task MeasureOtherShapesAsync()
+    {
+        var document = JsonOf(fields: 40, "a \"quoted\" value");
+        await ManyAsync(keys / 10, async number => await client.PutAsync($"escaped/{number}", document));
+        await CommandAsync("search of JSON with escapes", "search x --prefix escaped/");
+        var before = await client.PutAsync("mark", "");
+        await ManyAsync(keys / 10, async number => await client.PutAsync($"escaped/{number}", document.Replace("Field20", "Other")));
+        await CommandAsync("diff of changed values, on a terminal", $"diff --prefix escaped/ --from {before.Revision}", isOnTerminal: true);
+        var bytes = new byte[1024];
+        new Random(1).NextBytes(bytes);
+        await ManyAsync(keys, async number => await client.PutAsync($"binary/{number}", bytes));
+        await CommandAsync("get --prefix of binary values", "get --prefix binary/");
+    }
+
     private async Task MeasureLargeValuesAsync()
     {
         await ManyAsync(keys, async number => await client.PutAsync($"mixed/a{number}", "small"));
@@ -91,6 +112,23 @@ internal sealed class WidthBench(string lutra, RealCluster cluster, int keys)
         await CommandAsync("apply, with its review, on a terminal", "apply shop.json --prefix shop/ --yes", isOnTerminal: true);
         await CommandAsync("cp, with its review", "cp shop/ copy/ --yes");
     }
+
+    private Task MeasureOptionsAsync() => CallsAsync($"{Reloads} changes of those settings, tried on a host's options", async () =>
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        builder.Configuration.AddLutra(client, "shop/", reloadOnChange: true);
+        builder.Services.Configure<Dictionary<string, string>>(builder.Configuration);
+        using var host = builder.Build();
+        await host.StartAsync();
+        var options = host.Services.GetRequiredService<IOptionsMonitor<Dictionary<string, string>>>();
+        for (var change = 0; change < Reloads; change++)
+        {
+            await client.PutAsync("shop/Field0", $"{change}");
+            await Poll.UntilAsync(() => options.CurrentValue["Field0"] == $"{change}");
+        }
+
+        await host.StopAsync();
+    });
 
     private async Task MeasureUpdatesAsync()
     {
