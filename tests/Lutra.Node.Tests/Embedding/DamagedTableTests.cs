@@ -38,6 +38,31 @@ public sealed class DamagedTableTests : IDisposable
     }
 
     [Fact]
+    public async Task A_single_node_refuses_a_put_that_it_could_not_apply_and_goes_on()
+    {
+        await FillAsync(segmentBytes: 128 * 1024, untilLogIsCut: true);
+        await DamageTablesAsync();
+        await using var node = await StartAsync(segmentBytes: 128 * 1024);
+        var refused = await Assert.ThrowsAsync<LutraException>(() => PutAllAsync(node));
+        Assert.Equal(LutraError.Corrupt, refused.Error);
+        await node.PutAsync($"key {Keys - 1}", "new");
+    }
+
+    [Fact]
+    public async Task A_single_node_reads_no_table_to_put_the_keys_that_it_has_just_used()
+    {
+        await using var node = await StartAsync(segmentBytes: 128 * 1024);
+        await PutAllAsync(node);
+        await UntilLogIsCutAsync(node);
+        var cache = await node.Host.Ask(static (loop, _) => loop.Replica!.Tables.Cache, TestContext.Current.CancellationToken);
+        var before = cache.Misses.Value;
+        await PutAllAsync(node);
+
+        // The keys fill 30 blocks.
+        Assert.InRange(cache.Misses.Value - before, 0, 10);
+    }
+
+    [Fact]
     public async Task D14_a_lone_node_whose_log_has_everything_builds_its_tables_anew()
     {
         await FillAsync(segmentBytes: 4 * 1024 * 1024);
@@ -105,11 +130,19 @@ public sealed class DamagedTableTests : IDisposable
     private async Task FillAsync(int segmentBytes, bool untilLogIsCut = false)
     {
         await using var node = await StartAsync(segmentBytes);
+        await PutAllAsync(node);
+        if (untilLogIsCut)
+            await UntilLogIsCutAsync(node);
+    }
+
+    private static async Task PutAllAsync(LutraNode node)
+    {
         for (var key = 0; key < Keys; key++)
             await node.PutAsync($"key {key:000}", Incompressible.Text(1000));
-        if (untilLogIsCut)
-            await Poll.UntilAsync(async () => (await node.ReportAsync(TimeSpan.FromMinutes(1))).State is { LogStartIndex: > 0 });
     }
+
+    private static Task UntilLogIsCutAsync(LutraNode node) =>
+        Poll.UntilAsync(async () => (await node.ReportAsync(TimeSpan.FromMinutes(1))).State is { LogStartIndex: > 0 });
 
     private async Task DamageTablesAsync()
     {
