@@ -7,7 +7,7 @@ namespace Lutra.Keyspace.Apply;
 /// <summary>
 /// A cache of the newest versions, without values, of the keys that the applier used last. Many writes go to keys that were just written or
 /// compared, and finding those in the tables cost a quarter of a put. Sets of four slots, each for one short key; a new key replaces the
-/// oldest in its set that is not reserved. Applier only, except for <see cref="TryReserve"/>.
+/// oldest in its set.
 /// </summary>
 /// <remarks>
 /// It grows with the number of keys up to <see cref="CountDefault"/>, and further only once that many misses have read tables. A key in a
@@ -26,9 +26,6 @@ internal sealed class RecentKeys
     private const int SetsAtStart = 128;
 
     private readonly int setsMax;
-
-    // Held to change which keys have a slot, and to reserve one.
-    private readonly Lock slotting = new();
     private Place[] places = [];
     private byte[] keys = [];
     private byte[] oldestOfSet = [];
@@ -69,53 +66,23 @@ internal sealed class RecentKeys
         var hash = Hash(key);
         var place = Find(key, hash);
         if (place < 0)
-            Add(key, hash, live);
-        else
-            (places[place].Live, places[place].IsReserved) = (live, false);
-    }
-
-    /// <summary>Keeps a key cached until it is next written, after which the memtable has it. Thread-safe.</summary>
-    /// <returns>False if it is not cached, has a lease other than this one, or too many others are reserved.</returns>
-    public bool TryReserve(ReadOnlySpan<byte> key, long lease)
-    {
-        var hash = Hash(key);
-        lock (slotting)
         {
-            var place = Find(key, hash);
-            if (place < 0 || (places[place].Live.Lease is not 0 and var held && held != lease))
-                return false;
-
-            // One slot of each set stays free for other keys.
-            var reserved = 0;
-            foreach (ref var each in places.AsSpan(SetOf(hash) * Ways, Ways))
-                reserved += each.IsReserved ? 1 : 0;
-            if (reserved == Ways - 1)
-                return false;
-            places[place].IsReserved = true;
-            return true;
+            if (places[OldestOf(hash)].KeyLength > 0 && IsTooSmall && oldestOfSet.Length < setsMax)
+                Grow();
+            place = TakeOldest(hash);
+            count += places[place].KeyLength == 0 ? 1 : 0;
+            key.CopyTo(keys.AsSpan(place * KeyBytesMax));
+            places[place].Hash = hash;
+            places[place].KeyLength = key.Length + 1;
         }
+
+        places[place].Live = live;
     }
 
     public void Clear()
     {
-        lock (slotting)
-            Array.Clear(places);
+        Array.Clear(places);
         count = 0;
-    }
-
-    private void Add(ReadOnlySpan<byte> key, uint hash, in LiveKey live)
-    {
-        lock (slotting)
-        {
-            if (places[OldestOf(hash)].KeyLength > 0 && IsTooSmall && oldestOfSet.Length < setsMax)
-                Grow();
-            var place = TakeOldest(hash);
-            while (places[place].IsReserved)
-                place = TakeOldest(hash);
-            count += places[place].KeyLength == 0 ? 1 : 0;
-            key.CopyTo(keys.AsSpan(place * KeyBytesMax));
-            places[place] = new Place { Live = live, Hash = hash, KeyLength = (short)(key.Length + 1) };
-        }
     }
 
     private void Allocate(int sets)
@@ -185,8 +152,6 @@ internal sealed class RecentKeys
         public uint Hash;
 
         /// <summary>The length of the key plus 1, so that 0 is an empty slot.</summary>
-        public short KeyLength;
-
-        public bool IsReserved;
+        public int KeyLength;
     }
 }

@@ -27,7 +27,6 @@ internal sealed class KeyspaceStore : IDisposable
     private readonly TableStore tables;
     private readonly HeldHistory held;
     private readonly KeyCounter counter;
-    private readonly RecentKeys recent;
     private readonly CommandApplier applier;
     private readonly Func<TableView> pinNewest;
     private readonly ByteWriter stateBytes = new();
@@ -48,8 +47,7 @@ internal sealed class KeyspaceStore : IDisposable
         this.held = held;
         pinNewest = tables.Pin;
         counter = new KeyCounter(bucketKeys);
-        recent = new RecentKeys(recentKeys);
-        applier = new CommandApplier(tables, counter, recent, held, Measures);
+        applier = new CommandApplier(tables, counter, new RecentKeys(recentKeys), held, Measures);
         published = Load();
     }
 
@@ -128,10 +126,6 @@ internal sealed class KeyspaceStore : IDisposable
 
     /// <summary>The highest timestamp of any applied entry, in Unix milliseconds.</summary>
     public long LogTimeMillis => Volatile.Read(ref published).State.TimeMillis;
-
-    /// <summary>Whether the applier will not look for the key of this put in a table. Thread-safe.</summary>
-    internal bool TryReserve(PutOperation put) =>
-        put is { IgnoreValue: false, ReturnPrevious: false } && recent.TryReserve(put.Key.Span, put.Lease);
 
     /// <summary>
     /// Stores the initial configuration of the cluster. Only for a store that has applied nothing or was restored without members. It

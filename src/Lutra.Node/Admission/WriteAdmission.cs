@@ -66,9 +66,6 @@ internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOp
 
     private static void RequireIntact(TableStore tables, KeyspaceStore keyspace, Command command, in CommandEnvelope envelope)
     {
-        if (tables.Damage is null && envelope.IdempotencyKey is null && command is WriteCommand { Operation: PutOperation put }
-            && keyspace.TryReserve(put))
-            return;
         try
         {
             // A write that will be denied must neither cost a scan nor learn of the damage.

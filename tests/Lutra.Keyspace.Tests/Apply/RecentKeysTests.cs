@@ -45,31 +45,6 @@ public sealed class RecentKeysTests
     }
 
     [Fact]
-    public void A_reserved_key_stays_until_it_is_written_and_leaves_room_for_others()
-    {
-        var (recent, live) = (new RecentKeys(4), new LiveKey(1, 1, 1, 0));
-        byte[][] keys = [[1], [2], [3], [4]];
-        Array.ForEach(keys, key => recent.Set(key, live));
-        Assert.Equal([true, true, true, false], keys.Select(key => recent.TryReserve(key, lease: 0)));
-        recent.Set([2], live);
-        for (byte other = 10; other < 20; other++)
-            recent.Set([other], live);
-        Assert.Equal([true, false, true, false], keys.Select(key => recent.TryGet(key, out _)));
-        Assert.True(recent.TryGet([19], out _));
-    }
-
-    [Fact]
-    public void A_key_is_not_reserved_if_it_is_missing_or_would_leave_its_lease()
-    {
-        var recent = new RecentKeys(4);
-        Assert.False(recent.TryReserve("a"u8, lease: 0));
-        recent.Set("a"u8, new LiveKey(1, 1, 1, Lease: 7));
-        Assert.False(recent.TryReserve("a"u8, lease: 0));
-        Assert.False(recent.TryReserve("a"u8, lease: 8));
-        Assert.True(recent.TryReserve("a"u8, lease: 7));
-    }
-
-    [Fact]
     public void A_key_is_not_taken_for_a_longer_one_with_the_same_hash()
     {
         // The hash is a CRC-32C that starts from the length. These four bytes give the longer key the hash of "k".

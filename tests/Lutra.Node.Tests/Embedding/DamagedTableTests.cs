@@ -48,8 +48,9 @@ public sealed class DamagedTableTests : IDisposable
         await node.PutAsync($"key {Keys - 1}", "new");
     }
 
+    // The applier would do without them, but a replay of the log would not.
     [Fact]
-    public async Task A_single_node_reads_no_table_to_put_the_keys_that_it_has_just_used()
+    public async Task A_single_node_also_checks_the_blocks_of_keys_that_it_has_just_used()
     {
         await using var node = await StartAsync(segmentBytes: 128 * 1024);
         await PutAllAsync(node);
@@ -59,7 +60,7 @@ public sealed class DamagedTableTests : IDisposable
         await PutAllAsync(node);
 
         // The keys fill 30 blocks.
-        Assert.InRange(cache.Misses.Value - before, 0, 10);
+        Assert.InRange(cache.Misses.Value - before, 10, long.MaxValue);
     }
 
     [Fact]
