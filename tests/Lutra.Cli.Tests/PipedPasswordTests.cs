@@ -24,7 +24,10 @@ public sealed class PipedPasswordTests : IDisposable
 
         Assert.Matches("^ff000afe(0a)?$", await PutAsync([.. Encoding.UTF8.GetBytes($"{Password}\r\n"), 0xff, 0x00, 0x0a, 0xfe]));
         foreach (var encoding in new[] { Encoding.Unicode, Encoding.BigEndianUnicode })
-            Assert.Matches("^6f74746572(0a)?$", await PutAsync([.. encoding.Preamble, .. encoding.GetBytes($"{Password}\r\notter")]));
+        {
+            byte[] line = [.. encoding.Preamble, .. encoding.GetBytes($"{Password}\r\n")];
+            Assert.Matches("^6f74746572(0a)?$", await PutAsync([.. line, .. "otter"u8]));
+        }
 
         // Returns the stored value in hexadecimal, perhaps with the line feed that get adds.
         async Task<string> PutAsync(byte[] input)

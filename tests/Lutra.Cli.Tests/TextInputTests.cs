@@ -78,7 +78,7 @@ public sealed class TextInputTests
     {
         var (encoding, password) = (Encoding.GetEncoding(name), $"x{string.Concat(Enumerable.Repeat("上\uffff🦦abc", repeats))}");
         byte[] line = [.. hasMark ? encoding.Preamble : [], .. encoding.GetBytes(hasMark ? $"{password}\r\n" : $"{password}\n")];
-        using var pipe = new MemoryStream([.. line, .. encoding.GetBytes("ötter")]);
+        using var pipe = new MemoryStream([.. line, .. "ötter"u8]);
         using var input = new PipedInput(pipe, "the pipe");
         Assert.Equal(password, input.ReadPassword());
         Assert.Equal(line.Length, pipe.Position);

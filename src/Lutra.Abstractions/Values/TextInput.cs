@@ -27,9 +27,6 @@ internal sealed class TextInput(Stream input, string source) : TextReader
     private int lines;
     private bool isAfterCarriageReturn;
 
-    /// <summary>The encoding of what has been read. It throws on invalid input.</summary>
-    public Encoding Encoding => StrictEncodingOf(reader);
-
     public static string Decode(byte[] bytes, string source)
     {
         using var text = new TextInput(new MemoryStream(bytes), source);
@@ -38,14 +35,16 @@ internal sealed class TextInput(Stream input, string source) : TextReader
 
     public static string ReadFile(string path) => Decode(File.ReadAllBytes(path), path);
 
-    /// <summary>The <see cref="Encoding"/> of a text that begins so, for parsers of bytes. Its preamble is the text's mark.</summary>
+    /// <summary>For parsers of bytes: the encoding of a text that begins so, with its mark. It throws on invalid input.</summary>
     /// <exception cref="InvalidDataException">It is not text.</exception>
     public static Encoding EncodingOf(byte[] start)
     {
         using var lenient = new StreamReader(new MemoryStream(start), new UTF8Encoding(encoderShouldEmitUTF8Identifier: false));
-        return lenient.ReadToEnd().Contains('\0', StringComparison.Ordinal)
-            ? throw new InvalidDataException($"{ZeroBytes}.")
-            : StrictEncodingOf(lenient);
+        if (lenient.ReadToEnd().Contains('\0', StringComparison.Ordinal))
+            throw new InvalidDataException($"{ZeroBytes}.");
+        var strict = (Encoding)lenient.CurrentEncoding.Clone();
+        (strict.DecoderFallback, strict.EncoderFallback) = (DecoderFallback.ExceptionFallback, EncoderFallback.ExceptionFallback);
+        return strict;
     }
 
     public override int Read() => reader.Read() switch
@@ -69,13 +68,6 @@ internal sealed class TextInput(Stream input, string source) : TextReader
         if (disposing)
             reader.Dispose();
         base.Dispose(disposing);
-    }
-
-    private static Encoding StrictEncodingOf(StreamReader text)
-    {
-        var strict = (Encoding)text.CurrentEncoding.Clone();
-        (strict.DecoderFallback, strict.EncoderFallback) = (DecoderFallback.ExceptionFallback, EncoderFallback.ExceptionFallback);
-        return strict;
     }
 
     private string? ReadLine(bool endsAtCarriageReturn)

@@ -1,4 +1,3 @@
-using System.Text;
 using Lutra.Abstractions.Values;
 
 namespace Lutra.Cli.Input;
@@ -30,10 +29,8 @@ internal sealed class PipedInput : ReadOnlyStream
         }
     }
 
-    /// <summary>The bytes after the password, if one was read. They are converted to UTF-8 if it had another encoding.</summary>
-    public Stream OpenRest() => Lines.Encoding is not UTF8Encoding and var other
-        ? Encoding.CreateTranscodingStream(pipe, other, Encoding.UTF8)
-        : pipe;
+    /// <summary>The bytes after the password, if one was read. They may come from another file, so its encoding does not apply.</summary>
+    public Stream OpenRest() => pipe;
 
     public override int Read(Span<byte> target)
     {

@@ -1,4 +1,3 @@
-using System.Text;
 using Lutra.Abstractions.Values;
 
 namespace Lutra.Cli.Input;
@@ -35,17 +34,10 @@ internal static class StandardInput
     /// <inheritdoc cref="PipedInput.OpenRest"/>
     public static Stream OpenRest() => Unreserved.OpenRest();
 
-    /// <summary>Reads a value. It may contain any bytes, unless the password before it was in UTF-16.</summary>
+    /// <summary>Reads a value. It may contain any bytes, so nothing is decoded.</summary>
     public static async Task<byte[]> ReadValueAsync(CancellationToken cancellationToken)
     {
-        try
-        {
-            await using var rest = OpenRest();
-            return await InputFile.ReadAllAsync(rest, "Standard input", cancellationToken);
-        }
-        catch (DecoderFallbackException fault)
-        {
-            throw InputFile.Unreadable("-", fault);
-        }
+        await using var rest = OpenRest();
+        return await InputFile.ReadAllAsync(rest, "Standard input", cancellationToken);
     }
 }
