@@ -15,7 +15,7 @@ public sealed class OldTableTests
         using var fixture = new TableFixture(options: TableFixture.WithBlobs with { MemtableBytes = 100_000 });
         fixture.Open();
         Fill(fixture);
-        var recorded = Path.Combine(Repository.Root(), "tests", "Lutra.Storage.Tests", "Tables", "Recorded", $"format-{format}");
+        var recorded = Path.Combine(AppContext.BaseDirectory, "Tables", "Recorded", $"format-{format}");
         foreach (var file in Directory.EnumerateFiles(recorded))
             fixture.Disk.Plant($"tables/{Path.GetFileName(file)}", File.ReadAllBytes(file));
         Assert.Equal(TableFixture.At(3), fixture.Restart().Durable);
