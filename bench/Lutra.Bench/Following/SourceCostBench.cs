@@ -5,7 +5,7 @@ using Lutra.Bench.Compare;
 using Lutra.Bench.Load;
 using Lutra.Client;
 using Lutra.Client.Grpc;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Bench.Following;
 
@@ -61,7 +61,7 @@ internal sealed class SourceCostBench(RealCluster etcd, RealCluster? standby, Ti
             {
                 using var channel = new GrpcChannel(url);
                 await channel.CallAsync(
-                    "etcdserverpb.Maintenance/Defragment", new Pb.DefragmentRequest(), Pb.DefragmentResponse.Parser, default);
+                    "etcdserverpb.Maintenance/Defragment", new V3.DefragmentRequest(), V3.DefragmentResponse.Parser, default);
             }
         });
     }

@@ -1,6 +1,6 @@
 using Google.Protobuf;
 using Lutra.Protocol.Http;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Client.Grpc;
 
@@ -59,7 +59,7 @@ internal sealed class EtcdConnection(GrpcChannel channel, string name)
     {
         try
         {
-            await channel.CallAsync(HealthCheck, new Pb.HealthCheckRequest(), Pb.HealthCheckResponse.Parser, cancellationToken).ConfigureAwait(false);
+            await channel.CallAsync(HealthCheck, new V3.HealthCheckRequest(), V3.HealthCheckResponse.Parser, cancellationToken).ConfigureAwait(false);
         }
         catch (GrpcException failure) when (!failure.IsAnswer)
         {

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Client.Grpc;
 
@@ -33,20 +33,20 @@ internal sealed class EtcdMembers(EtcdConnection server)
             case AddMember { ClientAddress: not null }:
                 throw server.Refuse("learns a node's client address from the node itself");
             case AddMember add:
-                var request = new Pb.MemberAddRequest { PeerURLs = { Url(add.Address) }, IsLearner = add.Promotion == MemberPromotion.Manual };
+                var request = new V3.MemberAddRequest { PeerURLs = { Url(add.Address) }, IsLearner = add.Promotion == MemberPromotion.Manual };
                 var added = await server.WriteAsync(
-                    Cluster + "MemberAdd", request, Pb.MemberAddResponse.Parser, static reply => reply.Member ?? throw new FormatException("No member was specified."), default,
+                    Cluster + "MemberAdd", request, V3.MemberAddResponse.Parser, static reply => reply.Member ?? throw new FormatException("No member was specified."), default,
                     cancellationToken).ConfigureAwait(false);
                 return await DoneAsync(Id(added.ID), cancellationToken).ConfigureAwait(false);
             case RemoveMember remove:
                 var gone = await FindAsync(remove.Member, cancellationToken).ConfigureAwait(false);
                 await server.WriteAsync(
-                    Cluster + "MemberRemove", new Pb.MemberRemoveRequest { ID = gone }, Pb.MemberRemoveResponse.Parser, static reply => reply, default, cancellationToken).ConfigureAwait(false);
+                    Cluster + "MemberRemove", new V3.MemberRemoveRequest { ID = gone }, V3.MemberRemoveResponse.Parser, static reply => reply, default, cancellationToken).ConfigureAwait(false);
                 return await DoneAsync(Id(gone), cancellationToken).ConfigureAwait(false);
             case PromoteMember promote:
                 var voter = await FindAsync(promote.Member, cancellationToken).ConfigureAwait(false);
                 await server.WriteAsync(
-                    Cluster + "MemberPromote", new Pb.MemberPromoteRequest { ID = voter }, Pb.MemberPromoteResponse.Parser, static reply => reply, default, cancellationToken).ConfigureAwait(false);
+                    Cluster + "MemberPromote", new V3.MemberPromoteRequest { ID = voter }, V3.MemberPromoteResponse.Parser, static reply => reply, default, cancellationToken).ConfigureAwait(false);
                 return await DoneAsync(Id(voter), cancellationToken).ConfigureAwait(false);
             default:
                 throw server.Refuse("cannot replace a member in one step: add the new one, then remove the old one");
@@ -64,17 +64,17 @@ internal sealed class EtcdMembers(EtcdConnection server)
         if (target.IsLeader)
             return target.Label;
         await server.WriteAsync(
-            Maintenance + "MoveLeader", new Pb.MoveLeaderRequest { TargetID = Number(target.Id) }, Pb.MoveLeaderResponse.Parser, static reply => reply, default, cancellationToken).ConfigureAwait(false);
+            Maintenance + "MoveLeader", new V3.MoveLeaderRequest { TargetID = Number(target.Id) }, V3.MoveLeaderResponse.Parser, static reply => reply, default, cancellationToken).ConfigureAwait(false);
         return target.Label;
     }
 
-    private ValueTask<Pb.StatusResponse> AskAsync(CancellationToken cancellationToken) => server.ReadAsync(
-        Maintenance + "Status", new Pb.StatusRequest(), Pb.StatusResponse.Parser,
+    private ValueTask<V3.StatusResponse> AskAsync(CancellationToken cancellationToken) => server.ReadAsync(
+        Maintenance + "Status", new V3.StatusRequest(), V3.StatusResponse.Parser,
         static reply => reply.Header is null ? throw new FormatException("The response has no header.") : reply, cancellationToken);
 
-    private async ValueTask<MemberList> ListAsync(Pb.StatusResponse status, CancellationToken cancellationToken)
+    private async ValueTask<MemberList> ListAsync(V3.StatusResponse status, CancellationToken cancellationToken)
     {
-        var reply = await server.ReadAsync(Cluster + "MemberList", new Pb.MemberListRequest(), Pb.MemberListResponse.Parser, static reply => reply, cancellationToken).ConfigureAwait(false);
+        var reply = await server.ReadAsync(Cluster + "MemberList", new V3.MemberListRequest(), V3.MemberListResponse.Parser, static reply => reply, cancellationToken).ConfigureAwait(false);
         return new MemberList(Id(status.Header.ClusterId), [.. reply.Members.Select(member => new ClusterMember(
             Id(member.ID), member.Name, Address(member.PeerURLs), Address(member.ClientURLs), member.IsLearner, HasStarted: member.Name.Length > 0,
             IsLeader: member.ID == status.Leader))]);

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Google.Protobuf;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Client.Grpc;
 
@@ -13,7 +13,7 @@ internal static class EtcdRequests
     // A range whose end is below its start is empty. An end of one zero byte would mean "no upper bound" instead.
     private static readonly (ByteString Key, ByteString End) Nothing = (ByteString.CopyFrom([1]), ByteString.CopyFrom([0, 0]));
 
-    public static Pb.PutRequest Of(PutOperation put) => new()
+    public static V3.PutRequest Of(PutOperation put) => new()
     {
         Key = Bytes(put.Key),
         Value = Bytes(put.Value),
@@ -23,13 +23,13 @@ internal static class EtcdRequests
         IgnoreLease = put.IgnoreLease,
     };
 
-    public static Pb.DeleteRangeRequest Of(DeleteOperation delete)
+    public static V3.DeleteRangeRequest Of(DeleteOperation delete)
     {
         var (key, end) = Of(delete.Range);
         return new() { Key = key, RangeEnd = end, PrevKv = delete.ReturnPrevious };
     }
 
-    public static Pb.RangeRequest Of(RangeOperation range, bool isLocal = false)
+    public static V3.RangeRequest Of(RangeOperation range, bool isLocal = false)
     {
         var (key, end) = Of(range.Range);
         return new()
@@ -38,10 +38,10 @@ internal static class EtcdRequests
             RangeEnd = end,
             Limit = range.Limit,
             Revision = range.Revision.Value,
-            SortTarget = (Pb.RangeRequest.Types.SortTarget)range.Sort,
-            SortOrder = range.Descending ? Pb.RangeRequest.Types.SortOrder.Descend
-                : range.Sort == SortTarget.Key ? Pb.RangeRequest.Types.SortOrder.None
-                : Pb.RangeRequest.Types.SortOrder.Ascend,
+            SortTarget = (V3.RangeRequest.Types.SortTarget)range.Sort,
+            SortOrder = range.Descending ? V3.RangeRequest.Types.SortOrder.Descend
+                : range.Sort == SortTarget.Key ? V3.RangeRequest.Types.SortOrder.None
+                : V3.RangeRequest.Types.SortOrder.Ascend,
             Serializable = isLocal,
             KeysOnly = range.KeysOnly,
             CountOnly = range.CountOnly,
@@ -52,9 +52,9 @@ internal static class EtcdRequests
         };
     }
 
-    public static Pb.TxnRequest Of(TransactionOperation transaction)
+    public static V3.TxnRequest Of(TransactionOperation transaction)
     {
-        var request = new Pb.TxnRequest();
+        var request = new V3.TxnRequest();
         foreach (var compare in transaction.Compares)
             request.Compare.Add(Of(compare));
         foreach (var operation in transaction.Then)
@@ -64,10 +64,10 @@ internal static class EtcdRequests
         return request;
     }
 
-    public static Pb.WatchCreateRequest Of(WatchOperation watch)
+    public static V3.WatchCreateRequest Of(WatchOperation watch)
     {
         var (key, end) = Of(watch.Range);
-        var request = new Pb.WatchCreateRequest
+        var request = new V3.WatchCreateRequest
         {
             Key = key,
             RangeEnd = end,
@@ -79,16 +79,16 @@ internal static class EtcdRequests
             ProgressNotify = true,
         };
         if (watch.NoPuts)
-            request.Filters.Add(Pb.WatchCreateRequest.Types.FilterType.Noput);
+            request.Filters.Add(V3.WatchCreateRequest.Types.FilterType.Noput);
         if (watch.NoDeletes)
-            request.Filters.Add(Pb.WatchCreateRequest.Types.FilterType.Nodelete);
+            request.Filters.Add(V3.WatchCreateRequest.Types.FilterType.Nodelete);
         return request;
     }
 
-    private static Pb.Compare Of(Compare compare)
+    private static V3.Compare Of(Compare compare)
     {
         var (key, end) = Of(compare.Range);
-        var request = new Pb.Compare { Key = key, RangeEnd = end, Result = (Pb.Compare.Types.CompareResult)compare.Result, Target = (Pb.Compare.Types.CompareTarget)compare.Target };
+        var request = new V3.Compare { Key = key, RangeEnd = end, Result = (V3.Compare.Types.CompareResult)compare.Result, Target = (V3.Compare.Types.CompareTarget)compare.Target };
         switch (compare.Target)
         {
             case CompareTarget.Version: request.Version = compare.Number; break;
@@ -101,12 +101,12 @@ internal static class EtcdRequests
         return request;
     }
 
-    private static Pb.RequestOp Of(Operation operation) => operation switch
+    private static V3.RequestOp Of(Operation operation) => operation switch
     {
-        PutOperation put => new Pb.RequestOp { RequestPut = Of(put) },
-        RangeOperation range => new Pb.RequestOp { RequestRange = Of(range) },
-        DeleteOperation delete => new Pb.RequestOp { RequestDeleteRange = Of(delete) },
-        TransactionOperation nested => new Pb.RequestOp { RequestTxn = Of(nested) },
+        PutOperation put => new V3.RequestOp { RequestPut = Of(put) },
+        RangeOperation range => new V3.RequestOp { RequestRange = Of(range) },
+        DeleteOperation delete => new V3.RequestOp { RequestDeleteRange = Of(delete) },
+        TransactionOperation nested => new V3.RequestOp { RequestTxn = Of(nested) },
         _ => throw new UnreachableException($"Unexpected value: {operation}"),
     };
 

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using Lutra.Abstractions.Operations;
 using Lutra.Client.Connections;
 using Lutra.Client.Rest;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Client.Grpc;
 
@@ -39,7 +39,7 @@ internal sealed class GrpcEndpoint(EtcdConnection server, RestEndpoint rest, boo
     public ValueTask PingAsync(CancellationToken cancellationToken) => server.PingAsync(cancellationToken);
 
     public ValueTask<PutResult> PutAsync(PutOperation put, WriteOptions options = default, CancellationToken cancellationToken = default) =>
-        server.WriteAsync(Keys + "Put", EtcdRequests.Of(put), Pb.PutResponse.Parser, EtcdReplies.ToResult, options, cancellationToken);
+        server.WriteAsync(Keys + "Put", EtcdRequests.Of(put), V3.PutResponse.Parser, EtcdReplies.ToResult, options, cancellationToken);
 
     public async ValueTask<PutResult> PutExpiringAsync(
         PutOperation put, TimeSpan timeToLive, WriteOptions options = default, CancellationToken cancellationToken = default) =>
@@ -48,14 +48,14 @@ internal sealed class GrpcEndpoint(EtcdConnection server, RestEndpoint rest, boo
             : await ExpiringPut.RunAsync(this, put, timeToLive, options, cancellationToken).ConfigureAwait(false);
 
     public ValueTask<DeleteResult> DeleteAsync(DeleteOperation delete, WriteOptions options = default, CancellationToken cancellationToken = default) =>
-        server.WriteAsync(Keys + "DeleteRange", EtcdRequests.Of(delete), Pb.DeleteRangeResponse.Parser, EtcdReplies.ToResult, options, cancellationToken);
+        server.WriteAsync(Keys + "DeleteRange", EtcdRequests.Of(delete), V3.DeleteRangeResponse.Parser, EtcdReplies.ToResult, options, cancellationToken);
 
     public async ValueTask<RangeResult> RangeAsync(RangeOperation range, ReadOptions options = default, CancellationToken cancellationToken = default)
     {
         var isLocal = options.Consistency == Consistency.Local;
         return isLocal && hasUser && await server.IsLutraAsync(cancellationToken).ConfigureAwait(false)
             ? await rest.RangeAsync(range, options, cancellationToken).ConfigureAwait(false)
-            : await server.ReadAsync(Keys + "Range", EtcdRequests.Of(range, isLocal), Pb.RangeResponse.Parser, EtcdReplies.ToResult, cancellationToken).ConfigureAwait(false);
+            : await server.ReadAsync(Keys + "Range", EtcdRequests.Of(range, isLocal), V3.RangeResponse.Parser, EtcdReplies.ToResult, cancellationToken).ConfigureAwait(false);
     }
 
     public ValueTask<TransactionResult> TransactAsync(
@@ -63,31 +63,31 @@ internal sealed class GrpcEndpoint(EtcdConnection server, RestEndpoint rest, boo
     {
         var request = EtcdRequests.Of(transaction);
         return transaction.IsRead(options)
-            ? server.ReadAsync(Keys + "Txn", request, Pb.TxnResponse.Parser, EtcdReplies.ToResult, cancellationToken)
-            : server.WriteAsync(Keys + "Txn", request, Pb.TxnResponse.Parser, EtcdReplies.ToResult, options, cancellationToken);
+            ? server.ReadAsync(Keys + "Txn", request, V3.TxnResponse.Parser, EtcdReplies.ToResult, cancellationToken)
+            : server.WriteAsync(Keys + "Txn", request, V3.TxnResponse.Parser, EtcdReplies.ToResult, options, cancellationToken);
     }
 
     public ValueTask<CompactResult> CompactAsync(Revision revision, CancellationToken cancellationToken = default) => server.WriteAsync(
-        Keys + "Compact", new Pb.CompactionRequest { Revision = revision.Value }, Pb.CompactionResponse.Parser,
+        Keys + "Compact", new V3.CompactionRequest { Revision = revision.Value }, V3.CompactionResponse.Parser,
         static reply => new CompactResult(EtcdReplies.RevisionOf(reply.Header)), default, cancellationToken);
 
     /// <summary>Lists or clears alarms. Both are safe to repeat.</summary>
-    public ValueTask<Alarm[]> AlarmAsync(Pb.AlarmRequest.Types.AlarmAction action, Alarm alarm, CancellationToken cancellationToken) =>
+    public ValueTask<Alarm[]> AlarmAsync(V3.AlarmRequest.Types.AlarmAction action, Alarm alarm, CancellationToken cancellationToken) =>
         server.ReadAsync(
             "etcdserverpb.Maintenance/Alarm",
-            new Pb.AlarmRequest { Action = action, MemberID = alarm.Member, Alarm = (Pb.AlarmType)alarm.Kind }, Pb.AlarmResponse.Parser,
+            new V3.AlarmRequest { Action = action, MemberID = alarm.Member, Alarm = (V3.AlarmType)alarm.Kind }, V3.AlarmResponse.Parser,
             static reply => reply.Alarms.Select(each => new Alarm(each.MemberID, (AlarmKind)each.Alarm)).ToArray(), cancellationToken);
 
     public ValueTask<GrantLeaseResult> GrantLeaseAsync(long ttlSeconds, long lease = 0, CancellationToken cancellationToken = default) => server.WriteAsync(
-        Leases + "LeaseGrant", new Pb.LeaseGrantRequest { TTL = ttlSeconds, ID = lease }, Pb.LeaseGrantResponse.Parser,
+        Leases + "LeaseGrant", new V3.LeaseGrantRequest { TTL = ttlSeconds, ID = lease }, V3.LeaseGrantResponse.Parser,
         static reply => new GrantLeaseResult(EtcdReplies.RevisionOf(reply.Header), reply.ID, reply.TTL), default, cancellationToken);
 
     public async ValueTask<LeaseStatus> KeepAliveAsync(long lease, CancellationToken cancellationToken = default)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var call = server.Open(Leases + "LeaseKeepAlive", Pb.LeaseKeepAliveResponse.Parser, default, ending.Token);
+        var call = server.Open(Leases + "LeaseKeepAlive", V3.LeaseKeepAliveResponse.Parser, default, ending.Token);
         await using var callScope = call.ConfigureAwait(false);
-        await call.SendAsync(new Pb.LeaseKeepAliveRequest { ID = lease }, cancellationToken).ConfigureAwait(false);
+        await call.SendAsync(new V3.LeaseKeepAliveRequest { ID = lease }, cancellationToken).ConfigureAwait(false);
         call.Complete();
         var reply = await server.NextAsync(call, cancellationToken).ConfigureAwait(false);
         await ending.CancelAsync().ConfigureAwait(false);
@@ -95,19 +95,19 @@ internal sealed class GrpcEndpoint(EtcdConnection server, RestEndpoint rest, boo
     }
 
     public ValueTask<RevokeLeaseResult> RevokeLeaseAsync(long lease, CancellationToken cancellationToken = default) => server.WriteAsync(
-        Leases + "LeaseRevoke", new Pb.LeaseRevokeRequest { ID = lease }, Pb.LeaseRevokeResponse.Parser,
+        Leases + "LeaseRevoke", new V3.LeaseRevokeRequest { ID = lease }, V3.LeaseRevokeResponse.Parser,
         static reply => new RevokeLeaseResult(EtcdReplies.RevisionOf(reply.Header)), default, cancellationToken);
 
     public async ValueTask<LeaseStatus> LeaseAsync(long lease, bool withKeys = false, CancellationToken cancellationToken = default)
     {
         var reply = await server.ReadAsync(
-            Leases + "LeaseTimeToLive", new Pb.LeaseTimeToLiveRequest { ID = lease, Keys = withKeys }, Pb.LeaseTimeToLiveResponse.Parser, static reply => reply,
+            Leases + "LeaseTimeToLive", new V3.LeaseTimeToLiveRequest { ID = lease, Keys = withKeys }, V3.LeaseTimeToLiveResponse.Parser, static reply => reply,
             cancellationToken).ConfigureAwait(false);
         return reply.TTL >= 0 ? new LeaseStatus(lease, reply.GrantedTTL, reply.TTL, [.. reply.Keys.Select(static key => key.Memory)]) : throw Missing(lease);
     }
 
     public ValueTask<ImmutableArray<long>> LeasesAsync(CancellationToken cancellationToken = default) => server.ReadAsync(
-        Leases + "LeaseLeases", new Pb.LeaseLeasesRequest(), Pb.LeaseLeasesResponse.Parser,
+        Leases + "LeaseLeases", new V3.LeaseLeasesRequest(), V3.LeaseLeasesResponse.Parser,
         static reply => reply.Leases.Select(static lease => lease.ID).Order().ToImmutableArray(), cancellationToken);
 
     public IAsyncEnumerable<WatchBatch> WatchAsync(WatchOperation watch, CancellationToken cancellationToken = default) =>

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Lutra.Abstractions.Watches;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Client.Grpc;
 
@@ -18,12 +18,12 @@ internal sealed class GrpcWatch(EtcdConnection server)
         // gets such requests.
         var asksForProgress = watch.ProgressEvery is not null && await server.IsLutraAsync(cancellationToken).ConfigureAwait(false);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var call = server.Open("etcdserverpb.Watch/Watch", Pb.WatchResponse.Parser, GrpcMetadata.LeaderRequired, ending.Token);
+        var call = server.Open("etcdserverpb.Watch/Watch", V3.WatchResponse.Parser, GrpcMetadata.LeaderRequired, ending.Token);
         await using var callScope = call.ConfigureAwait(false);
         var asking = Task.CompletedTask;
         try
         {
-            await call.SendAsync(new Pb.WatchRequest { CreateRequest = EtcdRequests.Of(watch) }, cancellationToken).ConfigureAwait(false);
+            await call.SendAsync(new V3.WatchRequest { CreateRequest = EtcdRequests.Of(watch) }, cancellationToken).ConfigureAwait(false);
             var created = await server.NextAsync(call, cancellationToken).ConfigureAwait(false);
             if (!created.Created || created.Canceled)
                 throw Canceled(created);
@@ -52,7 +52,7 @@ internal sealed class GrpcWatch(EtcdConnection server)
     }
 
     private static async Task AskAsync(
-        GrpcStream<Pb.WatchResponse> call, TimeSpan every, ProgressRequests? requests, CancellationToken stop)
+        GrpcStream<V3.WatchResponse> call, TimeSpan every, ProgressRequests? requests, CancellationToken stop)
     {
         // Not disposed, because requests may outlast the watch.
         var requested = new SemaphoreSlim(0);
@@ -61,7 +61,7 @@ internal sealed class GrpcWatch(EtcdConnection server)
         while (true)
         {
             await requested.WaitAsync(every > ProgressMin ? every : ProgressMin, stop).ConfigureAwait(false);
-            await call.SendAsync(new Pb.WatchRequest { ProgressRequest = new Pb.WatchProgressRequest() }, stop).ConfigureAwait(false);
+            await call.SendAsync(new V3.WatchRequest { ProgressRequest = new V3.WatchProgressRequest() }, stop).ConfigureAwait(false);
         }
     }
 
@@ -70,7 +70,7 @@ internal sealed class GrpcWatch(EtcdConnection server)
         LutraError.Unavailable,
         $"{server.Name} is at revision {current}, but the watch has reached {watch.From.Value - 1}: it lags, or the store was replaced.");
 
-    private LutraException Canceled(Pb.WatchResponse last)
+    private LutraException Canceled(V3.WatchResponse last)
     {
         if (last.CompactRevision > 0)
         {

@@ -1,4 +1,4 @@
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Client.Grpc;
 
@@ -15,7 +15,7 @@ internal sealed class WatchFragments(Revision begun)
     /// <summary>
     /// The next batch, or null if more fragments are needed. Throws <see cref="FormatException"/> if the response is invalid.
     /// </summary>
-    public WatchBatch? Take(Pb.WatchResponse response)
+    public WatchBatch? Take(V3.WatchResponse response)
     {
         if (response.Events.Count == 0 && !response.Fragment)
         {

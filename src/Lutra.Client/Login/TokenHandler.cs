@@ -8,7 +8,7 @@ using Lutra.Client.Rest;
 using Lutra.Protocol.Http;
 using Lutra.Protocol.Json;
 using Lutra.Protocol.Users;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Client.Login;
 
@@ -96,8 +96,8 @@ internal sealed class TokenHandler(HttpMessageHandler inner, LoginSession sessio
         using var channel = new GrpcChannel(bare, new Uri(server), sendsLutraHeaders: true);
         try
         {
-            var request = new Pb.AuthenticateRequest { Name = credentials.User, Password = credentials.Password };
-            return (await channel.CallAsync("etcdserverpb.Auth/Authenticate", request, Pb.AuthenticateResponse.Parser, stop).ConfigureAwait(false)).Token;
+            var request = new V3.AuthenticateRequest { Name = credentials.User, Password = credentials.Password };
+            return (await channel.CallAsync("etcdserverpb.Auth/Authenticate", request, V3.AuthenticateResponse.Parser, stop).ConfigureAwait(false)).Token;
         }
         catch (GrpcException refused)
         {

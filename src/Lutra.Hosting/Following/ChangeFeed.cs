@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Following;
 using Lutra.Keyspace.Layout;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Hosting.Following;
 
@@ -53,7 +53,7 @@ internal sealed class ChangeFeed
     }
 
     /// <exception cref="CopyNeededException">The response does not continue the store.</exception>
-    private async ValueTask ApplyAsync(Pb.WatchResponse response, CancellationToken stop)
+    private async ValueTask ApplyAsync(V3.WatchResponse response, CancellationToken stop)
     {
         if (response.CompactRevision > 0)
         {
@@ -81,7 +81,7 @@ internal sealed class ChangeFeed
             await WriteAsync(last, stop);
     }
 
-    private ForeignChange ChangeOf(Pb.Event happened)
+    private ForeignChange ChangeOf(V3.Event happened)
     {
         var kv = happened.Kv is { ModRevision: > 0 } valid
             ? valid
@@ -89,7 +89,7 @@ internal sealed class ChangeFeed
         nextSub = kv.ModRevision == assembler.Revision ? nextSub + 1 : 0;
         return new ForeignChange(
             kv.Key.Memory,
-            happened.Type == Pb.Event.Types.EventType.Delete
+            happened.Type == V3.Event.Types.EventType.Delete
                 ? ForeignChange.Deletion(kv.ModRevision, nextSub)
                 : new KeyVersion(kv.ModRevision, IsTombstone: false, nextSub, kv.CreateRevision, kv.Version, kv.Lease, kv.Value.Memory));
     }

@@ -1,5 +1,5 @@
 using Lutra.Keyspace.Commands;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Hosting.Following;
 
@@ -34,7 +34,7 @@ internal sealed class CompactionMirror(SourceLink link)
         try
         {
             await member.RangeAsync(
-                new Pb.RangeRequest { Key = SourceMember.FirstKey, Revision = revision, Serializable = true }, stop);
+                new V3.RangeRequest { Key = SourceMember.FirstKey, Revision = revision, Serializable = true }, stop);
             return false;
         }
         catch (LutraException refused) when (refused.Error == LutraError.Compacted)

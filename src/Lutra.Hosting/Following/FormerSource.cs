@@ -3,7 +3,7 @@ using Lutra.Client.Connections;
 using Lutra.Keyspace.Following;
 using Lutra.Keyspace.Model;
 using Lutra.Server.Etcd;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Hosting.Following;
 
@@ -59,7 +59,7 @@ internal static class FormerSource
         await SourceComparer.RecordAsync(context, result with { IsFinal = true, Request = state.ComparisonRequest }, stop);
     }
 
-    private static async Task<(SourceMember, Pb.HashKVResponse)> HashAsync(SourceCluster source, FollowState state, CancellationToken stop)
+    private static async Task<(SourceMember, V3.HashKVResponse)> HashAsync(SourceCluster source, FollowState state, CancellationToken stop)
     {
         for (; ; await Task.Delay(TimeSpan.FromSeconds(1), stop))
         {

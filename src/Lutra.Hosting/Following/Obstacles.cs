@@ -2,7 +2,7 @@ using Google.Protobuf;
 using Lutra.Keyspace.Following;
 using Lutra.Node.Model.Options;
 using Lutra.Server.Text;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Hosting.Following;
 
@@ -29,13 +29,13 @@ internal sealed class Obstacles(SourceLink link)
     // etcd does not report its limits, so it is sent transactions that only read, and that are just too large for this cluster.
     private async Task<string[]> OfLimitsAsync(CancellationToken stop)
     {
-        var read = new Pb.RequestOp { RequestRange = new Pb.RangeRequest { Key = SourceMember.FirstKey, Serializable = true } };
-        var (many, large) = (new Pb.TxnRequest(), new Pb.TxnRequest { Success = { read } });
+        var read = new V3.RequestOp { RequestRange = new V3.RangeRequest { Key = SourceMember.FirstKey, Serializable = true } };
+        var (many, large) = (new V3.TxnRequest(), new V3.TxnRequest { Success = { read } });
         many.Failure.AddRange(Enumerable.Repeat(read, options.TransactionOperationsMax + 1));
-        large.Compare.Add(new Pb.Compare
+        large.Compare.Add(new V3.Compare
         {
             Key = SourceMember.FirstKey,
-            Target = Pb.Compare.Types.CompareTarget.Value,
+            Target = V3.Compare.Types.CompareTarget.Value,
             Value = UnsafeByteOperations.UnsafeWrap(new byte[options.RequestSizeBytesMax + GrpcAllowanceBytes]),
         });
         List<string> found = [];
@@ -46,7 +46,7 @@ internal sealed class Obstacles(SourceLink link)
         return [.. found];
     }
 
-    private async Task<bool> AcceptsAsync(Pb.TxnRequest request, CancellationToken stop)
+    private async Task<bool> AcceptsAsync(V3.TxnRequest request, CancellationToken stop)
     {
         try
         {

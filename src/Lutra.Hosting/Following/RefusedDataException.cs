@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Hosting.Following;
 
@@ -17,7 +17,7 @@ internal sealed class RefusedDataException(string reason, long revision, ReadOnl
         var floor = await CompactionMirror.FindAsync(member, revision, newest, stop);
         if (floor is null || key.IsEmpty)
             return floor is not null;
-        var read = new Pb.RangeRequest { Key = ByteString.CopyFrom(key.Span), Revision = floor.Value, KeysOnly = true };
+        var read = new V3.RangeRequest { Key = ByteString.CopyFrom(key.Span), Revision = floor.Value, KeysOnly = true };
         return (await member.RangeAsync(read, stop)).Kvs.All(kept => kept.ModRevision != revision);
     }
 }

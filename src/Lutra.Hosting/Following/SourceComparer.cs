@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Model;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Hosting.Following;
 
@@ -67,7 +67,7 @@ internal sealed class SourceComparer(SourceLink link, Mirrors mirrors, SourceClu
             : new SourceComparison(ComparisonOutcome.HistoryDiffers, revision, hash, default);
 
     /// <summary>Null if a takeover has begun.</summary>
-    private async Task<Pb.HashKVResponse?> HashAsync(SourceMember member, CancellationToken stop)
+    private async Task<V3.HashKVResponse?> HashAsync(SourceMember member, CancellationToken stop)
     {
         var turn = member == link.Member ? mirrors.HashTurn : null;
         await (turn?.WaitAsync(stop) ?? Task.CompletedTask);

@@ -5,7 +5,7 @@ using Lutra.Client.Login;
 using Lutra.Node.Model;
 using Lutra.Node.Model.Options;
 using Lutra.Protocol.Etcd;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Hosting.Following;
 
@@ -35,7 +35,7 @@ internal sealed class SourceMember : IDisposable
     private readonly SourceBackoff logins = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
     private (string Message, long At) failedLogin;
     private volatile SourceChannel channel;
-    private volatile Pb.StatusResponse status = new();
+    private volatile V3.StatusResponse status = new();
     private int hashes;
 
     /// <exception cref="Tls.TlsException">A certificate or key file is invalid.</exception>
@@ -54,7 +54,7 @@ internal sealed class SourceMember : IDisposable
     public Uri Endpoint { get; }
 
     /// <summary>The last status, on which the following properties rest; empty before the first.</summary>
-    public Pb.StatusResponse Status => status;
+    public V3.StatusResponse Status => status;
 
     /// <summary>Also true of an only member. While it stalls, the writes of all clients wait.</summary>
     public bool Leads => Status is var last && last.Leader == last.Header?.MemberId;
@@ -77,8 +77,8 @@ internal sealed class SourceMember : IDisposable
     /// <summary>A linearizable read. Afterwards the member has applied everything that was committed before.</summary>
     public async Task<SourcePosition> PositionAsync(CancellationToken stop)
     {
-        var request = new Pb.RangeRequest { Key = FirstKey, CountOnly = true };
-        var header = (await CallAsync(Kv + "Range", request, Pb.RangeResponse.Parser, ShortTimeout, stop)).Header;
+        var request = new V3.RangeRequest { Key = FirstKey, CountOnly = true };
+        var header = (await CallAsync(Kv + "Range", request, V3.RangeResponse.Parser, ShortTimeout, stop)).Header;
         return header is { Revision: > 0 }
             ? new SourcePosition(header.ClusterId, header.Revision)
             : throw new LutraException(LutraError.Unavailable, $"{Name} sent a response without a revision.");
@@ -88,48 +88,48 @@ internal sealed class SourceMember : IDisposable
     public async Task<SourcePosition> PositionWithAlarmsAsync(CancellationToken stop) =>
         await PositionAsync(stop) with { Alarms = SourceStatus.CorruptAlarms(await StatusAsync(stop)) };
 
-    public Task<Pb.RangeResponse> RangeAsync(Pb.RangeRequest request, CancellationToken stop) =>
-        CallAsync(Kv + "Range", request, Pb.RangeResponse.Parser, LongTimeout, stop);
+    public Task<V3.RangeResponse> RangeAsync(V3.RangeRequest request, CancellationToken stop) =>
+        CallAsync(Kv + "Range", request, V3.RangeResponse.Parser, LongTimeout, stop);
 
-    public Task<Pb.TxnResponse> TransactAsync(Pb.TxnRequest request, CancellationToken stop) =>
-        CallAsync(Kv + "Txn", request, Pb.TxnResponse.Parser, LongTimeout, stop);
+    public Task<V3.TxnResponse> TransactAsync(V3.TxnRequest request, CancellationToken stop) =>
+        CallAsync(Kv + "Txn", request, V3.TxnResponse.Parser, LongTimeout, stop);
 
-    public Task<Pb.LeaseLeasesResponse> LeasesAsync(CancellationToken stop) =>
-        CallAsync(Lease + "LeaseLeases", new Pb.LeaseLeasesRequest(), Pb.LeaseLeasesResponse.Parser, LongTimeout, stop);
+    public Task<V3.LeaseLeasesResponse> LeasesAsync(CancellationToken stop) =>
+        CallAsync(Lease + "LeaseLeases", new V3.LeaseLeasesRequest(), V3.LeaseLeasesResponse.Parser, LongTimeout, stop);
 
     /// <summary>0 if the lease has ended.</summary>
     public async Task<long> GrantedTtlAsync(long lease, CancellationToken stop)
     {
-        var request = new Pb.LeaseTimeToLiveRequest { ID = lease };
-        return (await CallAsync(Lease + "LeaseTimeToLive", request, Pb.LeaseTimeToLiveResponse.Parser, ShortTimeout, stop)).GrantedTTL;
+        var request = new V3.LeaseTimeToLiveRequest { ID = lease };
+        return (await CallAsync(Lease + "LeaseTimeToLive", request, V3.LeaseTimeToLiveResponse.Parser, ShortTimeout, stop)).GrantedTTL;
     }
 
     /// <summary>Only if <see cref="SourceCluster.HasAuthStatus"/>: the call enters the log, where it crashes members of 3.4.</summary>
-    public Task<Pb.AuthStatusResponse> AuthStatusAsync(CancellationToken stop) =>
-        CallAsync("etcdserverpb.Auth/AuthStatus", new Pb.AuthStatusRequest(), Pb.AuthStatusResponse.Parser, ShortTimeout, stop);
+    public Task<V3.AuthStatusResponse> AuthStatusAsync(CancellationToken stop) =>
+        CallAsync("etcdserverpb.Auth/AuthStatus", new V3.AuthStatusRequest(), V3.AuthStatusResponse.Parser, ShortTimeout, stop);
 
     /// <summary>Lists or reads users or roles.</summary>
     public Task<T> ReadAccountsAsync<T>(Func<GrpcUsers, CancellationToken, ValueTask<T>> read, CancellationToken stop) =>
         CallAsync((calls, either) => read(new GrpcUsers(calls), either), ShortTimeout, stop);
 
     /// <summary>Needs no majority.</summary>
-    public async Task<Pb.StatusResponse> StatusAsync(CancellationToken stop) =>
-        status = await CallAsync(Maintenance + "Status", new Pb.StatusRequest(), Pb.StatusResponse.Parser, ShortTimeout, stop);
+    public async Task<V3.StatusResponse> StatusAsync(CancellationToken stop) =>
+        status = await CallAsync(Maintenance + "Status", new V3.StatusRequest(), V3.StatusResponse.Parser, ShortTimeout, stop);
 
-    public Task<Pb.MemberListResponse> MembersAsync(CancellationToken stop) =>
-        CallAsync("etcdserverpb.Cluster/MemberList", new Pb.MemberListRequest(), Pb.MemberListResponse.Parser, ShortTimeout, stop);
+    public Task<V3.MemberListResponse> MembersAsync(CancellationToken stop) =>
+        CallAsync("etcdserverpb.Cluster/MemberList", new V3.MemberListRequest(), V3.MemberListResponse.Parser, ShortTimeout, stop);
 
     /// <inheritdoc cref="SourceChannel.ClusterVersionAsync"/>
     public Task<Version?> ClusterVersionAsync(CancellationToken stop) => channel.ClusterVersionAsync(ShortTimeout, stop);
 
     /// <param name="revision">0: the newest.</param>
-    public async Task<Pb.HashKVResponse> HashAsync(long revision, CancellationToken stop)
+    public async Task<V3.HashKVResponse> HashAsync(long revision, CancellationToken stop)
     {
         Interlocked.Increment(ref hashes);
         try
         {
-            var request = new Pb.HashKVRequest { Revision = revision };
-            return await CallAsync(Maintenance + "HashKV", request, Pb.HashKVResponse.Parser, HashTimeout, stop);
+            var request = new V3.HashKVRequest { Revision = revision };
+            return await CallAsync(Maintenance + "HashKV", request, V3.HashKVResponse.Parser, HashTimeout, stop);
         }
         finally
         {
@@ -138,11 +138,11 @@ internal sealed class SourceMember : IDisposable
     }
 
     /// <summary>Lists, raises or disarms the alarm CORRUPT, and returns the member ids of the response.</summary>
-    public async Task<ulong[]> CorruptAlarmAsync(Pb.AlarmRequest.Types.AlarmAction action, ulong member, CancellationToken stop)
+    public async Task<ulong[]> CorruptAlarmAsync(V3.AlarmRequest.Types.AlarmAction action, ulong member, CancellationToken stop)
     {
-        var request = new Pb.AlarmRequest { Action = action, MemberID = member, Alarm = Pb.AlarmType.Corrupt };
-        var response = await CallAsync(Maintenance + "Alarm", request, Pb.AlarmResponse.Parser, ShortTimeout, stop);
-        return [.. response.Alarms.Where(alarm => alarm.Alarm == Pb.AlarmType.Corrupt).Select(alarm => alarm.MemberID)];
+        var request = new V3.AlarmRequest { Action = action, MemberID = member, Alarm = V3.AlarmType.Corrupt };
+        var response = await CallAsync(Maintenance + "Alarm", request, V3.AlarmResponse.Parser, ShortTimeout, stop);
+        return [.. response.Alarms.Where(alarm => alarm.Alarm == V3.AlarmType.Corrupt).Select(alarm => alarm.MemberID)];
     }
 
     /// <summary>Whether the member refuses to revoke a lease that does not exist.</summary>
@@ -150,8 +150,8 @@ internal sealed class SourceMember : IDisposable
     {
         try
         {
-            var request = new Pb.LeaseRevokeRequest { ID = Random.Shared.NextInt64(1, long.MaxValue) };
-            await CallAsync(Lease + "LeaseRevoke", request, Pb.LeaseRevokeResponse.Parser, ShortTimeout, stop);
+            var request = new V3.LeaseRevokeRequest { ID = Random.Shared.NextInt64(1, long.MaxValue) };
+            await CallAsync(Lease + "LeaseRevoke", request, V3.LeaseRevokeResponse.Parser, ShortTimeout, stop);
             return false;
         }
         catch (LutraException refused) when (refused.Error is LutraError.Corrupt or LutraError.LeaseNotFound)
@@ -163,11 +163,11 @@ internal sealed class SourceMember : IDisposable
     /// <summary>Passes the bytes of a watch on all keys to <paramref name="write"/>. Ends only with an exception.</summary>
     public async Task WatchAsync(long from, Action<ReadOnlyMemory<byte>> write, CancellationToken stop)
     {
-        await using var call = channel.Calls.Open("etcdserverpb.Watch/Watch", Pb.WatchResponse.Parser, GrpcMetadata.LeaderRequired, stop);
+        await using var call = channel.Calls.Open("etcdserverpb.Watch/Watch", V3.WatchResponse.Parser, GrpcMetadata.LeaderRequired, stop);
 
         // etcd measures a fragment again for each event that it adds, which takes it a minute for a large deletion.
-        var create = new Pb.WatchCreateRequest { Key = FirstKey, RangeEnd = FirstKey, StartRevision = from, Fragment = channel.IsLutra };
-        await call.SendAsync(new Pb.WatchRequest { CreateRequest = create }, stop);
+        var create = new V3.WatchCreateRequest { Key = FirstKey, RangeEnd = FirstKey, StartRevision = from, Fragment = channel.IsLutra };
+        await call.SendAsync(new V3.WatchRequest { CreateRequest = create }, stop);
         try
         {
             for (var buffer = new byte[WatchBufferBytes]; await call.ReadBytesAsync(buffer, stop) is > 0 and var count;)
@@ -186,15 +186,15 @@ internal sealed class SourceMember : IDisposable
     /// <summary>Passes each piece of a snapshot to <paramref name="write"/>, with the number of bytes that remain.</summary>
     public async Task SnapshotAsync(Action<ReadOnlyMemory<byte>, ulong> write, CancellationToken stop)
     {
-        await using var call = channel.Calls.Open(Maintenance + "Snapshot", Pb.SnapshotResponse.Parser, default, stop);
-        await call.SendAsync(new Pb.SnapshotRequest(), stop);
+        await using var call = channel.Calls.Open(Maintenance + "Snapshot", V3.SnapshotResponse.Parser, default, stop);
+        await call.SendAsync(new V3.SnapshotRequest(), stop);
         call.Complete();
 
         // Lutra reads its whole store before the first piece.
         for (var timeout = HashTimeout; await WithTimeoutAsync(NextAsync, timeout, stop) is { } piece; timeout = LongTimeout)
             write(piece.Blob.Memory, piece.RemainingBytes);
 
-        async ValueTask<Pb.SnapshotResponse?> NextAsync(CancellationToken either)
+        async ValueTask<V3.SnapshotResponse?> NextAsync(CancellationToken either)
         {
             try
             {

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Google.Protobuf;
 using Lutra.Client.Grpc;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Hosting.Following;
 
@@ -20,10 +20,10 @@ internal sealed class WatchReader(Func<Memory<byte>, CancellationToken, ValueTas
     private int end;
 
     // The fields of the current response other than its events, and how many of its bytes are unread.
-    private Pb.WatchResponse response = new();
+    private V3.WatchResponse response = new();
     private long left;
 
-    public async ValueTask<Pb.WatchResponse> NextAsync(CancellationToken stop)
+    public async ValueTask<V3.WatchResponse> NextAsync(CancellationToken stop)
     {
         if (left == 0)
         {
@@ -43,7 +43,7 @@ internal sealed class WatchReader(Func<Memory<byte>, CancellationToken, ValueTas
 
         if (left == 0)
             return response;
-        var fragment = new Pb.WatchResponse { Header = response.Header, Fragment = true, Events = { response.Events } };
+        var fragment = new V3.WatchResponse { Header = response.Header, Fragment = true, Events = { response.Events } };
         response.Events.Clear();
         return fragment;
     }

@@ -2,7 +2,7 @@ using System.Collections.Frozen;
 using Google.Protobuf.Reflection;
 using Lutra.Protocol.Etcd;
 using Lutra.Storage.Measures;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Metrics;
 
@@ -10,7 +10,7 @@ namespace Lutra.Server.Metrics;
 internal sealed class GrpcCounters
 {
     private static readonly FrozenDictionary<string, MethodDescriptor> Descriptors =
-        new[] { Pb.RpcReflection.Descriptor, Pb.V3LockReflection.Descriptor, Pb.V3ElectionReflection.Descriptor, Pb.HealthReflection.Descriptor }
+        new[] { V3.RpcReflection.Descriptor, V3.V3LockReflection.Descriptor, V3.V3ElectionReflection.Descriptor, V3.HealthReflection.Descriptor }
             .SelectMany(file => file.Services).SelectMany(service => service.Methods)
             .ToFrozenDictionary(method => $"/{method.Service.FullName}/{method.Name}", StringComparer.Ordinal);
 

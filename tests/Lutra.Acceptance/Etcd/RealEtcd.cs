@@ -1,5 +1,5 @@
 using Lutra.Acceptance.Etcd.Starting;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Acceptance.Etcd;
 
@@ -41,7 +41,7 @@ internal sealed class RealEtcd(ClusterOptions options) : Store(options with
     /// <summary>Whether the release is older than 3.<paramref name="minor"/>.</summary>
     public async Task<bool> IsBeforeAsync(int minor)
     {
-        var status = await CallAsync("Maintenance/Status", new Pb.StatusRequest(), Pb.StatusResponse.Parser);
+        var status = await CallAsync("Maintenance/Status", new V3.StatusRequest(), V3.StatusResponse.Parser);
         return Version.Parse(status.Version.Split('-')[0]) < new Version(3, minor);
     }
 

@@ -2,7 +2,7 @@ using System.Text;
 using Google.Protobuf;
 using Lutra.Client;
 using Lutra.Client.Grpc;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Acceptance.Etcd;
 
@@ -52,7 +52,7 @@ internal abstract class Store(ClusterOptions options) : RealCluster(options with
     public async Task<string> PortraitAsync(int member = 0, bool withHash = true)
     {
         var all = await Client.RangeAsync(new RangeOperation(KeyRange.All));
-        var hash = await CallAsync("Maintenance/HashKV", new Pb.HashKVRequest(), Pb.HashKVResponse.Parser, member);
+        var hash = await CallAsync("Maintenance/HashKV", new V3.HashKVRequest(), V3.HashKVResponse.Parser, member);
         var text = new StringBuilder(
             $"revision {hash.Header.Revision}, compacted {hash.CompactRevision}, hash {(withHash ? hash.Hash : 0)}\n");
         foreach (var found in all.KeyValues)

@@ -7,7 +7,7 @@ using Lutra.Acceptance.Processes;
 using Lutra.Client.Grpc;
 using Lutra.Tls;
 using Lutra.Tls.Tests;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Acceptance.Tls;
 
@@ -110,17 +110,17 @@ public sealed class SecurityFlagTests : IDisposable
     private async Task ProbeUsersAsync(string url, List<string> features)
     {
         using var channel = new GrpcChannel(new Uri(url), As("root"));
-        await CallAsync("UserAdd", new Pb.AuthUserAddRequest { Name = "root", Password = "secret" });
-        await CallAsync("UserGrantRole", new Pb.AuthUserGrantRoleRequest { User = "root", Role = "root" });
-        await CallAsync("AuthEnable", new Pb.AuthEnableRequest());
-        if ((await CallAsync("Authenticate", new Pb.AuthenticateRequest { Name = "root", Password = "secret" })).Token.Split('.').Length == 3)
+        await CallAsync("UserAdd", new V3.AuthUserAddRequest { Name = "root", Password = "secret" });
+        await CallAsync("UserGrantRole", new V3.AuthUserGrantRoleRequest { User = "root", Role = "root" });
+        await CallAsync("AuthEnable", new V3.AuthEnableRequest());
+        if ((await CallAsync("Authenticate", new V3.AuthenticateRequest { Name = "root", Password = "secret" })).Token.Split('.').Length == 3)
             features.Add("jwt");
-        if (await Record.ExceptionAsync(() => CallAsync("AuthDisable", new Pb.AuthDisableRequest())) is null)
+        if (await Record.ExceptionAsync(() => CallAsync("AuthDisable", new V3.AuthDisableRequest())) is null)
             features.Add("user");
 
         // The other responses have only the header of this one.
-        Task<Pb.AuthenticateResponse> CallAsync(string method, IMessage request) =>
-            channel.CallAsync($"etcdserverpb.Auth/{method}", request, Pb.AuthenticateResponse.Parser, CancellationToken.None).AsTask();
+        Task<V3.AuthenticateResponse> CallAsync(string method, IMessage request) =>
+            channel.CallAsync($"etcdserverpb.Auth/{method}", request, V3.AuthenticateResponse.Parser, CancellationToken.None).AsTask();
     }
 
     private static async Task<HttpStatusCode?> GetAsync(string url, SslClientAuthenticationOptions tls)

@@ -1,6 +1,6 @@
 using Lutra.Hosting.Following;
 using Lutra.Node.Model.Options;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Cli.Tests.Following;
 
@@ -40,7 +40,7 @@ public sealed class ComparisonTests
     [InlineData("3.10.0", false)]
     public void The_status_names_the_alarms_and_the_release(string version, bool dropsAuth)
     {
-        var status = new Pb.StatusResponse
+        var status = new V3.StatusResponse
         {
             Version = version,
             Errors = { "memberID:5 alarm:NOSPACE ", $"memberID:{ulong.MaxValue} alarm:CORRUPT ", "alarm:CORRUPT " },

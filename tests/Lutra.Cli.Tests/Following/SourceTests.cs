@@ -7,7 +7,7 @@ using Lutra.Node.Model.Options;
 using Lutra.Node.Model.Reports;
 using Lutra.Server.Tls;
 using Lutra.Tls;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Cli.Tests.Following;
 
@@ -20,14 +20,14 @@ public sealed class SourceTests
     [InlineData(int.MaxValue)]
     public async Task A_large_response_of_a_watch_is_read_in_fragments(int bytesAtOnce)
     {
-        var large = new Pb.WatchResponse { Header = new() { Revision = 9 } };
+        var large = new V3.WatchResponse { Header = new() { Revision = 9 } };
         large.Events.AddRange(Enumerable.Range(0, 1000).Select(
-            at => new Pb.Event { Kv = new() { Version = at, Value = ByteString.CopyFrom(new byte[at == 500 ? 600_000 : at]) } }));
-        var last = new Pb.WatchResponse { WatchId = -1, CompactRevision = 3, Fragment = true };
+            at => new V3.Event { Kv = new() { Version = at, Value = ByteString.CopyFrom(new byte[at == 500 ? 600_000 : at]) } }));
+        var last = new V3.WatchResponse { WatchId = -1, CompactRevision = 3, Fragment = true };
         using var bytes = new MemoryStream([.. GrpcFrames.Of(large), .. GrpcFrames.Of(last), 0, 0, 0, 0, 2, 0x5a, 9]);
         var reader = new WatchReader(
             (buffer, stop) => bytes.ReadAtLeastAsync(buffer[..Math.Min(buffer.Length, bytesAtOnce)], 1, true, stop));
-        List<Pb.WatchResponse> parts = [];
+        List<V3.WatchResponse> parts = [];
         while (parts is not [.., { Fragment: false }])
             parts.Add(await reader.NextAsync(Stop));
         Assert.Equal(3, parts.Count);
@@ -83,8 +83,8 @@ public sealed class SourceTests
         var written = (await served.Node.PutAsync("a", "1")).Revision;
         var settings = SettingsOf($"http://{served.Address}");
         using var member = new SourceMember(settings.Endpoints[0], settings);
-        await member.CorruptAlarmAsync(Pb.AlarmRequest.Types.AlarmAction.Activate, member: 1, Stop);
-        await member.CorruptAlarmAsync(Pb.AlarmRequest.Types.AlarmAction.Activate, Fence, Stop);
+        await member.CorruptAlarmAsync(V3.AlarmRequest.Types.AlarmAction.Activate, member: 1, Stop);
+        await member.CorruptAlarmAsync(V3.AlarmRequest.Types.AlarmAction.Activate, Fence, Stop);
         Func<Task>[] calls = [async () => await served.Node.GetAsync("a"), async () => await served.Node.KeepAliveAsync(lease)];
         foreach (var call in calls)
             Assert.Contains("standby 1234abcd", (await Assert.ThrowsAsync<LutraException>(call)).Message, StringComparison.Ordinal);
@@ -92,7 +92,7 @@ public sealed class SourceTests
         Assert.Equal(written.Value, (await member.PositionAsync(Stop)).Revision);
 
         // The other alarm refuses neither.
-        await member.CorruptAlarmAsync(Pb.AlarmRequest.Types.AlarmAction.Deactivate, Fence, Stop);
+        await member.CorruptAlarmAsync(V3.AlarmRequest.Types.AlarmAction.Deactivate, Fence, Stop);
         await Task.WhenAll(calls.Select(call => call()));
     }
 

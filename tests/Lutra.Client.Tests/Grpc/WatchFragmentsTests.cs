@@ -1,7 +1,7 @@
 using System.Text;
 using Google.Protobuf;
 using Lutra.Client.Grpc;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Client.Tests.Grpc;
 
@@ -41,17 +41,17 @@ public sealed class WatchPartsTests
     public void What_is_out_of_order_or_names_no_key_makes_no_sense()
     {
         Assert.Throws<FormatException>(() => Take(isPart: false, ("a", 5), ("b", 4)));
-        Assert.Throws<FormatException>(() => parts.Take(new Pb.WatchResponse { Events = { new Pb.Event() } }));
-        Assert.Throws<FormatException>(() => parts.Take(new Pb.WatchResponse()));
+        Assert.Throws<FormatException>(() => parts.Take(new V3.WatchResponse { Events = { new V3.Event() } }));
+        Assert.Throws<FormatException>(() => parts.Take(new V3.WatchResponse()));
     }
 
-    private string? Progress(long revision) => Show(parts.Take(new Pb.WatchResponse { Header = new Pb.ResponseHeader { Revision = revision } }));
+    private string? Progress(long revision) => Show(parts.Take(new V3.WatchResponse { Header = new V3.ResponseHeader { Revision = revision } }));
 
     private string? Take(bool isPart, params (string Key, long Revision)[] changes)
     {
-        var response = new Pb.WatchResponse { Header = new Pb.ResponseHeader { Revision = 100 }, Fragment = isPart };
+        var response = new V3.WatchResponse { Header = new V3.ResponseHeader { Revision = 100 }, Fragment = isPart };
         foreach (var (key, revision) in changes)
-            response.Events.Add(new Pb.Event { Kv = new Pb.KeyValue { Key = ByteString.CopyFromUtf8(key), ModRevision = revision } });
+            response.Events.Add(new V3.Event { Kv = new V3.KeyValue { Key = ByteString.CopyFromUtf8(key), ModRevision = revision } });
         return Show(parts.Take(response));
     }
 

@@ -5,7 +5,7 @@ using Google.Protobuf;
 using Lutra.Client.Grpc;
 using Lutra.Client.Rest;
 using Lutra.Client.Tests.Support;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Client.Tests.Retry;
 
@@ -123,10 +123,10 @@ public sealed class SlowResponseTests
         {
             limits.Add(request.Content is null
                 ? long.Parse(System.Web.HttpUtility.ParseQueryString(request.RequestUri!.Query)["limit"]!)
-                : Pb.RangeRequest.Parser.ParseFrom((await request.Content.ReadAsByteArrayAsync(cancellationToken))[5..]).Limit);
+                : V3.RangeRequest.Parser.ParseFrom((await request.Content.ReadAsByteArrayAsync(cancellationToken))[5..]).Limit);
             var value = new string('v', valueBytes(limits[^1]));
-            var reply = new Pb.RangeResponse { Header = new() { Revision = 2 }, Count = 1 };
-            reply.Kvs.Add(new Pb.KeyValue { Key = ByteString.CopyFromUtf8("k"), Value = ByteString.CopyFromUtf8(value) });
+            var reply = new V3.RangeResponse { Header = new() { Revision = 2 }, Count = 1 };
+            reply.Kvs.Add(new V3.KeyValue { Key = ByteString.CopyFromUtf8("k"), Value = ByteString.CopyFromUtf8(value) });
             var body = transport == LutraTransport.Grpc ? GrpcFrames.Of(reply) : Encoding.ASCII.GetBytes($$"""
                 {"revision":2,"count":1,"more":false,"keys":[{"key":"k","value":"{{value}}","revision":2,"create_revision":2,"version":1}]}
                 """);

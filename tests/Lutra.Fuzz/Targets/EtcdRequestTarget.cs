@@ -9,7 +9,7 @@ using Lutra.Server.Etcd.Kv;
 using Lutra.Server.Etcd.Leases;
 using Lutra.Server.Etcd.Watches;
 using Lutra.Server.Transport.Http2;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Fuzz.Targets;
 
@@ -29,32 +29,32 @@ internal sealed class EtcdRequestTarget : FuzzTarget
 
     private static readonly (MessageDescriptor Shape, Action<EtcdRequestTarget, ReadOnlyMemory<byte>> Read)[] methods =
     [
-        (Pb.RangeRequest.Descriptor, static (target, message) => target.Range(message)),
-        (Pb.PutRequest.Descriptor, static (target, message) => target.Put(message)),
-        (Pb.DeleteRangeRequest.Descriptor, static (target, message) => target.Delete(message)),
-        (Pb.TxnRequest.Descriptor, static (target, message) => target.Transaction(message)),
-        (Pb.CompactionRequest.Descriptor, static (target, message) =>
-            target.Agree(Pb.CompactionRequest.Parser, message, CompactProto.Read(message), (revision, request) => revision.Value == request.Revision)),
-        (Pb.LeaseKeepAliveRequest.Descriptor, static (target, message) =>
-            target.Agree(Pb.LeaseKeepAliveRequest.Parser, message, KeepAliveStream.LeaseOf(message), (lease, request) => lease == request.ID)),
-        Generated(Pb.WatchRequest.Parser, static request =>
+        (V3.RangeRequest.Descriptor, static (target, message) => target.Range(message)),
+        (V3.PutRequest.Descriptor, static (target, message) => target.Put(message)),
+        (V3.DeleteRangeRequest.Descriptor, static (target, message) => target.Delete(message)),
+        (V3.TxnRequest.Descriptor, static (target, message) => target.Transaction(message)),
+        (V3.CompactionRequest.Descriptor, static (target, message) =>
+            target.Agree(V3.CompactionRequest.Parser, message, CompactProto.Read(message), (revision, request) => revision.Value == request.Revision)),
+        (V3.LeaseKeepAliveRequest.Descriptor, static (target, message) =>
+            target.Agree(V3.LeaseKeepAliveRequest.Parser, message, KeepAliveStream.LeaseOf(message), (lease, request) => lease == request.ID)),
+        Generated(V3.WatchRequest.Parser, static request =>
         {
             if (request.CreateRequest is { } create)
                 WatchCreation.Of(create);
         }),
-        Generated(Pb.MemberAddRequest.Parser, static request => PeerUrls.Parse(request.PeerURLs)),
-        Generated(Pb.MemberUpdateRequest.Parser, static request => PeerUrls.Parse(request.PeerURLs)),
-        Generated(Pb.LeaseGrantRequest.Parser), Generated(Pb.LeaseRevokeRequest.Parser), Generated(Pb.LeaseTimeToLiveRequest.Parser), Generated(Pb.LeaseLeasesRequest.Parser),
-        Generated(Pb.MemberRemoveRequest.Parser), Generated(Pb.MemberListRequest.Parser), Generated(Pb.MemberPromoteRequest.Parser),
-        Generated(Pb.AlarmRequest.Parser), Generated(Pb.StatusRequest.Parser), Generated(Pb.DefragmentRequest.Parser), Generated(Pb.HashRequest.Parser),
-        Generated(Pb.HashKVRequest.Parser), Generated(Pb.SnapshotRequest.Parser), Generated(Pb.MoveLeaderRequest.Parser), Generated(Pb.DowngradeRequest.Parser),
-        Generated(Pb.AuthEnableRequest.Parser), Generated(Pb.AuthDisableRequest.Parser), Generated(Pb.AuthStatusRequest.Parser), Generated(Pb.AuthenticateRequest.Parser),
-        Generated(Pb.AuthUserAddRequest.Parser), Generated(Pb.AuthUserGetRequest.Parser), Generated(Pb.AuthUserListRequest.Parser), Generated(Pb.AuthUserDeleteRequest.Parser),
-        Generated(Pb.AuthUserChangePasswordRequest.Parser), Generated(Pb.AuthUserGrantRoleRequest.Parser), Generated(Pb.AuthUserRevokeRoleRequest.Parser),
-        Generated(Pb.AuthRoleAddRequest.Parser), Generated(Pb.AuthRoleGetRequest.Parser), Generated(Pb.AuthRoleListRequest.Parser), Generated(Pb.AuthRoleDeleteRequest.Parser),
-        Generated(Pb.AuthRoleGrantPermissionRequest.Parser), Generated(Pb.AuthRoleRevokePermissionRequest.Parser),
-        Generated(Pb.LockRequest.Parser), Generated(Pb.UnlockRequest.Parser), Generated(Pb.CampaignRequest.Parser), Generated(Pb.ProclaimRequest.Parser),
-        Generated(Pb.LeaderRequest.Parser), Generated(Pb.ResignRequest.Parser), Generated(Pb.HealthCheckRequest.Parser), Generated(Pb.ServerReflectionRequest.Parser),
+        Generated(V3.MemberAddRequest.Parser, static request => PeerUrls.Parse(request.PeerURLs)),
+        Generated(V3.MemberUpdateRequest.Parser, static request => PeerUrls.Parse(request.PeerURLs)),
+        Generated(V3.LeaseGrantRequest.Parser), Generated(V3.LeaseRevokeRequest.Parser), Generated(V3.LeaseTimeToLiveRequest.Parser), Generated(V3.LeaseLeasesRequest.Parser),
+        Generated(V3.MemberRemoveRequest.Parser), Generated(V3.MemberListRequest.Parser), Generated(V3.MemberPromoteRequest.Parser),
+        Generated(V3.AlarmRequest.Parser), Generated(V3.StatusRequest.Parser), Generated(V3.DefragmentRequest.Parser), Generated(V3.HashRequest.Parser),
+        Generated(V3.HashKVRequest.Parser), Generated(V3.SnapshotRequest.Parser), Generated(V3.MoveLeaderRequest.Parser), Generated(V3.DowngradeRequest.Parser),
+        Generated(V3.AuthEnableRequest.Parser), Generated(V3.AuthDisableRequest.Parser), Generated(V3.AuthStatusRequest.Parser), Generated(V3.AuthenticateRequest.Parser),
+        Generated(V3.AuthUserAddRequest.Parser), Generated(V3.AuthUserGetRequest.Parser), Generated(V3.AuthUserListRequest.Parser), Generated(V3.AuthUserDeleteRequest.Parser),
+        Generated(V3.AuthUserChangePasswordRequest.Parser), Generated(V3.AuthUserGrantRoleRequest.Parser), Generated(V3.AuthUserRevokeRoleRequest.Parser),
+        Generated(V3.AuthRoleAddRequest.Parser), Generated(V3.AuthRoleGetRequest.Parser), Generated(V3.AuthRoleListRequest.Parser), Generated(V3.AuthRoleDeleteRequest.Parser),
+        Generated(V3.AuthRoleGrantPermissionRequest.Parser), Generated(V3.AuthRoleRevokePermissionRequest.Parser),
+        Generated(V3.LockRequest.Parser), Generated(V3.UnlockRequest.Parser), Generated(V3.CampaignRequest.Parser), Generated(V3.ProclaimRequest.Parser),
+        Generated(V3.LeaderRequest.Parser), Generated(V3.ResignRequest.Parser), Generated(V3.HealthCheckRequest.Parser), Generated(V3.ServerReflectionRequest.Parser),
     ];
 
     private readonly ClientAccounts accounts = new(new LutraNodeOptions());
@@ -112,7 +112,7 @@ internal sealed class EtcdRequestTarget : FuzzTarget
     private void Range(ReadOnlyMemory<byte> message)
     {
         var range = RangeProto.Read(message, out var isSerializable);
-        Agree(Pb.RangeRequest.Parser, message, range, (read, request) =>
+        Agree(V3.RangeRequest.Parser, message, range, (read, request) =>
             request.Key.Span.SequenceEqual(read.Range.From.Span) && request.Serializable == isSerializable && request.KeysOnly == read.KeysOnly
             && request.CountOnly == read.CountOnly && Math.Max(request.Limit, 0) == read.Limit && Math.Max(request.Revision, 0) == read.Revision.Value);
         KvValidation.Check(range);
@@ -121,7 +121,7 @@ internal sealed class EtcdRequestTarget : FuzzTarget
     private void Put(ReadOnlyMemory<byte> message)
     {
         var put = PutProto.Read(message);
-        Agree(Pb.PutRequest.Parser, message, put, (read, request) =>
+        Agree(V3.PutRequest.Parser, message, put, (read, request) =>
             request.Key.Span.SequenceEqual(read.Key.Span) && request.Value.Span.SequenceEqual(read.Value.Span) && request.Lease == read.Lease
             && request.PrevKv == read.ReturnPrevious && request.IgnoreValue == read.IgnoreValue && request.IgnoreLease == read.IgnoreLease);
         KvValidation.Check(put);
@@ -130,7 +130,7 @@ internal sealed class EtcdRequestTarget : FuzzTarget
     private void Delete(ReadOnlyMemory<byte> message)
     {
         var delete = DeleteProto.Read(message);
-        Agree(Pb.DeleteRangeRequest.Parser, message, delete, (read, request) =>
+        Agree(V3.DeleteRangeRequest.Parser, message, delete, (read, request) =>
             request.Key.Span.SequenceEqual(read.Range.From.Span) && request.PrevKv == read.ReturnPrevious);
         KvValidation.Check(delete);
     }
@@ -138,7 +138,7 @@ internal sealed class EtcdRequestTarget : FuzzTarget
     private void Transaction(ReadOnlyMemory<byte> message)
     {
         var transaction = TxnProto.Read(message, OperationsMax, out _);
-        Agree(Pb.TxnRequest.Parser, message, transaction, (read, request) =>
+        Agree(V3.TxnRequest.Parser, message, transaction, (read, request) =>
             Read(request.Compare.Count) == read.Compares.Length && Read(request.Success.Count) == read.Then.Length && Read(request.Failure.Count) == read.Else.Length);
         KvValidation.Check(transaction, OperationsMax);
 
@@ -159,7 +159,7 @@ internal sealed class EtcdRequestTarget : FuzzTarget
             }
             catch (InvalidProtocolBufferException)
             {
-                return typeof(TRequest) == typeof(Pb.TxnRequest);
+                return typeof(TRequest) == typeof(V3.TxnRequest);
             }
         }),
         $"a {typeof(TRequest).Name} is read as another than protobuf reads");

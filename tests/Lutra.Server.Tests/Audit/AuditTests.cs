@@ -7,7 +7,7 @@ using Lutra.Node.Api.Calls;
 using Lutra.Server.Tests.Etcd;
 using Lutra.Server.Tests.Support;
 using Microsoft.Extensions.Logging.Abstractions;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Audit;
 
@@ -71,7 +71,7 @@ public sealed partial class AuditTests : IAsyncLifetime
     {
         using var client = new GrpcClient(server.Address.ToString());
         using var stream = await client.OpenAsync("/etcdserverpb.Watch/Watch", ("token", await node.Users.LoginAsync("alice", Secret)));
-        await stream.SendAsync(new Pb.WatchRequest { CreateRequest = new() { Key = EtcdNode.Bytes("shop/a") } });
+        await stream.SendAsync(new V3.WatchRequest { CreateRequest = new() { Key = EtcdNode.Bytes("shop/a") } });
         Assert.Equal("alice token /etcdserverpb.Watch/Watch [{'op':'watch','key':'shop/a'}] ok 1", await NextAsync());
         await node.Users.ChangeAsync(new RevokeRole("alice", "r"));
         Assert.Equal("alice token /etcdserverpb.Watch/Watch [{'op':'watch','key':'shop/a'}] denied 1", await NextAsync());

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Lutra.Server.Tests.Etcd;
 using Lutra.Server.Tests.Support;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Auth;
 
@@ -64,7 +64,7 @@ public sealed class AuthNode : IAsyncLifetime
     internal async Task ChangeAsync(AuthChange change) => await Node.Users.ChangeAsync(change);
 
     internal async Task<string> LoginAsync(string user, string password = Password) =>
-        (await Client.CallAsync<Pb.AuthenticateResponse>("/etcdserverpb.Auth/Authenticate", new Pb.AuthenticateRequest { Name = user, Password = password })).Token;
+        (await Client.CallAsync<V3.AuthenticateResponse>("/etcdserverpb.Auth/Authenticate", new V3.AuthenticateRequest { Name = user, Password = password })).Token;
 
     internal Task<GrpcEnd> TryAsync(string? token, string path, IMessage request) =>
         token is null ? Client.TryAsync(path, request) : Client.TryAsync(path, request, ("token", token));

@@ -6,7 +6,7 @@ using Lutra.Server.Auth;
 using Lutra.Server.Tests.Etcd;
 using Lutra.Server.Tls;
 using Lutra.Tls;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Auth;
 
@@ -110,7 +110,7 @@ public sealed class CertificateTests : IAsyncLifetime
     private static async Task<(int Status, string Message)> PutAsync(HttpClient http, string key, params (string Name, string Value)[] headers)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, "/etcdserverpb.KV/Put") { Version = HttpVersion.Version20, VersionPolicy = HttpVersionPolicy.RequestVersionExact };
-        request.Content = new ByteArrayContent(GrpcClient.Frame(new Pb.PutRequest { Key = EtcdNode.Bytes(key) }.ToByteArray()));
+        request.Content = new ByteArrayContent(GrpcClient.Frame(new V3.PutRequest { Key = EtcdNode.Bytes(key) }.ToByteArray()));
         request.Content.Headers.ContentType = new("application/grpc");
         foreach (var (name, value) in headers)
             request.Headers.TryAddWithoutValidation(name, value);

@@ -5,7 +5,7 @@ using Lutra.Keyspace.Model;
 using Lutra.Node.Api;
 using Lutra.Node.Model;
 using Lutra.Server.Tests.Etcd;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Auth;
 
@@ -115,19 +115,19 @@ public sealed class EndingAccessTests(AuthNode auth) : IClassFixture<AuthNode>
         using var stream = await auth.Client.OpenAsync("/etcdserverpb.Watch/Watch", ("token", await auth.LoginAsync(name)));
         foreach (var key in new[] { name, "m/shared" })
         {
-            await stream.SendAsync(new Pb.WatchRequest { CreateRequest = new() { Key = EtcdNode.Bytes(key) } });
-            Assert.False((await stream.ReadAsync<Pb.WatchResponse>())!.Canceled);
+            await stream.SendAsync(new V3.WatchRequest { CreateRequest = new() { Key = EtcdNode.Bytes(key) } });
+            Assert.False((await stream.ReadAsync<V3.WatchResponse>())!.Canceled);
         }
 
         await auth.ChangeAsync(new RevokeRole(name, "reading"));
         await auth.Node.PutAsync("m/shared", "secret");
-        var lost = (await stream.ReadAsync<Pb.WatchResponse>())!;
+        var lost = (await stream.ReadAsync<V3.WatchResponse>())!;
         Assert.Equal((1, true, $"rpc error: code = PermissionDenied desc = {Denied}"), (lost.WatchId, lost.Canceled, lost.CancelReason));
         await auth.Node.PutAsync(name, "1");
-        Assert.Equal(name, Assert.Single((await stream.ReadAsync<Pb.WatchResponse>())!.Events).Kv.Key.ToStringUtf8());
+        Assert.Equal(name, Assert.Single((await stream.ReadAsync<V3.WatchResponse>())!.Events).Kv.Key.ToStringUtf8());
 
         await auth.ChangeAsync(new RevokeRole(name, name));
-        Assert.Null(await stream.ReadAsync<Pb.WatchResponse>());
+        Assert.Null(await stream.ReadAsync<V3.WatchResponse>());
         Assert.Equal((14, Denied), (stream.End.Status, stream.End.Message));
     }
 
@@ -136,22 +136,22 @@ public sealed class EndingAccessTests(AuthNode auth) : IClassFixture<AuthNode>
     {
         await AddUserAsync();
         var token = ("token", await auth.LoginAsync(name));
-        var create = new Pb.WatchRequest { CreateRequest = new() { Key = EtcdNode.Bytes(name) } };
+        var create = new V3.WatchRequest { CreateRequest = new() { Key = EtcdNode.Bytes(name) } };
         using var old = await auth.Client.OpenAsync("/etcdserverpb.Watch/Watch", token);
         foreach (var request in new[] { create, new() { CancelRequest = new() } })
         {
             await old.SendAsync(request);
-            Assert.Empty((await old.ReadAsync<Pb.WatchResponse>())!.CancelReason);
+            Assert.Empty((await old.ReadAsync<V3.WatchResponse>())!.CancelReason);
         }
 
         await auth.ChangeAsync(new SetPassword(name, "another"));
         await old.SendAsync(create);
-        Assert.Null(await old.ReadAsync<Pb.WatchResponse>());
+        Assert.Null(await old.ReadAsync<V3.WatchResponse>());
         Assert.Equal((14, "etcdserver: invalid auth token"), (old.End.Status, old.End.Message));
 
         using var again = await auth.Client.OpenAsync("/etcdserverpb.Watch/Watch", token);
         await again.SendAsync(create);
-        Assert.EndsWith("invalid auth token", (await again.ReadAsync<Pb.WatchResponse>())!.CancelReason, StringComparison.Ordinal);
+        Assert.EndsWith("invalid auth token", (await again.ReadAsync<V3.WatchResponse>())!.CancelReason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -162,16 +162,16 @@ public sealed class EndingAccessTests(AuthNode auth) : IClassFixture<AuthNode>
         await auth.Node.PutAsync(new PutOperation(EtcdNode.Bytes($"{name}/{lease:x}").Memory, "holder"u8.ToArray(), lease));
         var token = await auth.LoginAsync(name);
         using var observer = auth.Client.OpenAtOnce("/v3electionpb.Election/Observe", ("token", token));
-        await observer.SendAsync(new Pb.LeaderRequest { Name = EtcdNode.Bytes(name) });
+        await observer.SendAsync(new V3.LeaderRequest { Name = EtcdNode.Bytes(name) });
         observer.CloseSending();
-        Assert.NotNull(await observer.ReadAsync<Pb.LeaderResponse>());
-        var overGrpc = auth.EndAsync(token, "/v3lockpb.Lock/Lock", new Pb.LockRequest { Name = EtcdNode.Bytes(name) });
+        Assert.NotNull(await observer.ReadAsync<V3.LeaderResponse>());
+        var overGrpc = auth.EndAsync(token, "/v3lockpb.Lock/Lock", new V3.LockRequest { Name = EtcdNode.Bytes(name) });
         using var http = new HttpClient { DefaultRequestHeaders = { Authorization = new("Bearer", token) } };
         var overRest = http.PostAsync($"http://{auth.Served.Address}/locks/{name}", null);
         await Poll.UntilAsync(async () => (await auth.Node.RangeAsync(new RangeOperation(OwnKeys.Range))).KeyValues.Length == 3);
 
         await auth.ChangeAsync(new RevokeRole(name, name));
-        Assert.Null(await observer.ReadAsync<Pb.LeaderResponse>());
+        Assert.Null(await observer.ReadAsync<V3.LeaderResponse>());
         Assert.Equal((Denied, Denied), (observer.End.Message, (await overGrpc).Message));
         Assert.Equal(HttpStatusCode.Forbidden, (await overRest).StatusCode);
     }

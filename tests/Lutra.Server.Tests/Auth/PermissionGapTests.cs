@@ -1,5 +1,5 @@
 using Lutra.Server.Tests.Etcd;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Auth;
 
@@ -25,11 +25,11 @@ public sealed class PermissionGapTests(AuthNode node) : IClassFixture<AuthNode>
     public async Task K06_a_nested_transaction_does_not_bypass_permissions()
     {
         await node.Node.PutAsync("hidden", "secret");
-        var read = new Pb.TxnRequest { Success = { new Pb.RequestOp { RequestRange = new Pb.RangeRequest { Key = Bytes("hidden") } } } };
-        var write = new Pb.TxnRequest { Failure = { new Pb.RequestOp { RequestPut = new Pb.PutRequest { Key = Bytes("hidden"), Value = Bytes("changed") } } } };
+        var read = new V3.TxnRequest { Success = { new V3.RequestOp { RequestRange = new V3.RangeRequest { Key = Bytes("hidden") } } } };
+        var write = new V3.TxnRequest { Failure = { new V3.RequestOp { RequestPut = new V3.PutRequest { Key = Bytes("hidden"), Value = Bytes("changed") } } } };
         foreach (var inner in new[] { read, write })
         {
-            var nested = new Pb.TxnRequest { Success = { new Pb.RequestOp { RequestTxn = new Pb.TxnRequest { Failure = { new Pb.RequestOp { RequestTxn = inner } } } } } };
+            var nested = new V3.TxnRequest { Success = { new V3.RequestOp { RequestTxn = new V3.TxnRequest { Failure = { new V3.RequestOp { RequestTxn = inner } } } } } };
             Assert.Equal((7, Denied), await node.EndAsync(await node.LoginAsync("both"), Kv + "Txn", nested));
             Assert.Equal((3, "etcdserver: user name is empty"), await node.EndAsync(null, Kv + "Txn", nested));
         }
@@ -43,12 +43,12 @@ public sealed class PermissionGapTests(AuthNode node) : IClassFixture<AuthNode>
         var name = node.Name();
         await node.Node.PutAsync(name, "secret");
         var writer = await node.LoginAsync("writer");
-        var put = new Pb.PutRequest { Key = Bytes(name), PrevKv = true };
-        var delete = new Pb.DeleteRangeRequest { Key = Bytes(name), PrevKv = true };
+        var put = new V3.PutRequest { Key = Bytes(name), PrevKv = true };
+        var delete = new V3.DeleteRangeRequest { Key = Bytes(name), PrevKv = true };
         Assert.Equal((7, Denied), await node.EndAsync(writer, Kv + "Put", put));
         Assert.Equal((7, Denied), await node.EndAsync(writer, Kv + "DeleteRange", delete));
-        Assert.Equal((7, Denied), await node.EndAsync(writer, Kv + "Txn", new Pb.TxnRequest { Success = { new Pb.RequestOp { RequestPut = put } } }));
-        Assert.Equal((7, Denied), await node.EndAsync(writer, Kv + "Txn", new Pb.TxnRequest { Failure = { new Pb.RequestOp { RequestDeleteRange = delete } } }));
+        Assert.Equal((7, Denied), await node.EndAsync(writer, Kv + "Txn", new V3.TxnRequest { Success = { new V3.RequestOp { RequestPut = put } } }));
+        Assert.Equal((7, Denied), await node.EndAsync(writer, Kv + "Txn", new V3.TxnRequest { Failure = { new V3.RequestOp { RequestDeleteRange = delete } } }));
     }
 
     [Fact]
@@ -57,36 +57,36 @@ public sealed class PermissionGapTests(AuthNode node) : IClassFixture<AuthNode>
         var lease = (await node.Node.GrantLeaseAsync(60)).Lease;
         await node.Node.PutAsync(new PutOperation("other's"u8.ToArray(), default, lease));
         var writer = await node.LoginAsync("writer");
-        var put = new Pb.PutRequest { Key = Bytes(node.Name()), Lease = lease };
+        var put = new V3.PutRequest { Key = Bytes(node.Name()), Lease = lease };
         Assert.Equal((7, Denied), await node.EndAsync(writer, Kv + "Put", put));
-        Assert.Equal((7, Denied), await node.EndAsync(writer, Kv + "Txn", new Pb.TxnRequest { Success = { new Pb.RequestOp { RequestPut = put } } }));
-        Assert.Equal((7, Denied), await node.EndAsync(writer, "/etcdserverpb.Lease/LeaseRevoke", new Pb.LeaseRevokeRequest { ID = lease }));
-        Assert.Equal((7, Denied), await node.EndAsync(writer, "/etcdserverpb.Lease/LeaseKeepAlive", new Pb.LeaseKeepAliveRequest { ID = lease }));
-        Assert.Equal((7, Denied), await node.EndAsync(writer, "/etcdserverpb.Lease/LeaseTimeToLive", new Pb.LeaseTimeToLiveRequest { ID = lease, Keys = true }));
+        Assert.Equal((7, Denied), await node.EndAsync(writer, Kv + "Txn", new V3.TxnRequest { Success = { new V3.RequestOp { RequestPut = put } } }));
+        Assert.Equal((7, Denied), await node.EndAsync(writer, "/etcdserverpb.Lease/LeaseRevoke", new V3.LeaseRevokeRequest { ID = lease }));
+        Assert.Equal((7, Denied), await node.EndAsync(writer, "/etcdserverpb.Lease/LeaseKeepAlive", new V3.LeaseKeepAliveRequest { ID = lease }));
+        Assert.Equal((7, Denied), await node.EndAsync(writer, "/etcdserverpb.Lease/LeaseTimeToLive", new V3.LeaseTimeToLiveRequest { ID = lease, Keys = true }));
     }
 
     [Fact]
     public async Task K06_anonymous_callers_are_refused_where_any_user_is_enough()
     {
-        Assert.Equal(3, (await node.EndAsync(null, "/etcdserverpb.Cluster/MemberList", new Pb.MemberListRequest())).Status);
-        Assert.Equal(3, (await node.EndAsync(null, "/etcdserverpb.Maintenance/Status", new Pb.StatusRequest())).Status);
-        Assert.Equal(3, (await node.EndAsync(null, "/etcdserverpb.Lease/LeaseGrant", new Pb.LeaseGrantRequest { TTL = 5 })).Status);
-        Assert.Equal(3, (await node.EndAsync(null, "/v3lockpb.Lock/Lock", new Pb.LockRequest { Name = Bytes("x") })).Status);
+        Assert.Equal(3, (await node.EndAsync(null, "/etcdserverpb.Cluster/MemberList", new V3.MemberListRequest())).Status);
+        Assert.Equal(3, (await node.EndAsync(null, "/etcdserverpb.Maintenance/Status", new V3.StatusRequest())).Status);
+        Assert.Equal(3, (await node.EndAsync(null, "/etcdserverpb.Lease/LeaseGrant", new V3.LeaseGrantRequest { TTL = 5 })).Status);
+        Assert.Equal(3, (await node.EndAsync(null, "/v3lockpb.Lock/Lock", new V3.LockRequest { Name = Bytes("x") })).Status);
     }
 
     [Fact]
     public async Task Any_user_lists_alarms_and_only_root_changes_them()
     {
         const string Alarm = "/etcdserverpb.Maintenance/Alarm";
-        foreach (var action in new[] { Pb.AlarmRequest.Types.AlarmAction.Activate, Pb.AlarmRequest.Types.AlarmAction.Deactivate })
+        foreach (var action in new[] { V3.AlarmRequest.Types.AlarmAction.Activate, V3.AlarmRequest.Types.AlarmAction.Deactivate })
         {
-            var request = new Pb.AlarmRequest { Action = action, Alarm = Pb.AlarmType.Nospace };
+            var request = new V3.AlarmRequest { Action = action, Alarm = V3.AlarmType.Nospace };
             Assert.Equal(3, (await node.EndAsync(null, Alarm, request)).Status);
             Assert.Equal((7, Denied), await node.EndAsync(await node.LoginAsync("writer"), Alarm, request));
         }
 
         Assert.Empty(node.Node.Alarms);
-        Assert.Equal(0, (await node.EndAsync(await node.LoginAsync("writer"), Alarm, new Pb.AlarmRequest())).Status);
+        Assert.Equal(0, (await node.EndAsync(await node.LoginAsync("writer"), Alarm, new V3.AlarmRequest())).Status);
     }
 
     [Fact]
@@ -94,10 +94,10 @@ public sealed class PermissionGapTests(AuthNode node) : IClassFixture<AuthNode>
     {
         var root = await node.LoginAsync("root");
         Assert.Equal(
-            (3, "etcdserver: permission not given"), await node.EndAsync(root, "/etcdserverpb.Auth/RoleGrantPermission", new Pb.AuthRoleGrantPermissionRequest { Name = "reading" }));
+            (3, "etcdserver: permission not given"), await node.EndAsync(root, "/etcdserverpb.Auth/RoleGrantPermission", new V3.AuthRoleGrantPermissionRequest { Name = "reading" }));
         Assert.Equal(
             (3, "etcdserver: invalid auth management"),
-            await node.EndAsync(root, "/etcdserverpb.Auth/RoleGrantPermission", new Pb.AuthRoleGrantPermissionRequest { Name = "reading", Perm = new Pb.Permission() }));
+            await node.EndAsync(root, "/etcdserverpb.Auth/RoleGrantPermission", new V3.AuthRoleGrantPermissionRequest { Name = "reading", Perm = new V3.Permission() }));
     }
 
     [Fact]
@@ -105,12 +105,12 @@ public sealed class PermissionGapTests(AuthNode node) : IClassFixture<AuthNode>
     {
         await node.ChangeAsync(new AddUser("changing", "old"));
         var token = await node.LoginAsync("changing", "old");
-        Assert.Equal(0, (await node.EndAsync(token, "/etcdserverpb.Maintenance/Status", new Pb.StatusRequest())).Status);
+        Assert.Equal(0, (await node.EndAsync(token, "/etcdserverpb.Maintenance/Status", new V3.StatusRequest())).Status);
         await node.ChangeAsync(new SetPassword("changing", "new"));
-        Assert.Equal((16, "etcdserver: invalid auth token"), await node.EndAsync(token, "/etcdserverpb.Maintenance/Status", new Pb.StatusRequest()));
+        Assert.Equal((16, "etcdserver: invalid auth token"), await node.EndAsync(token, "/etcdserverpb.Maintenance/Status", new V3.StatusRequest()));
         Assert.Equal(
             (3, "etcdserver: authentication failed, invalid user ID or password"),
-            await node.EndAsync(null, "/etcdserverpb.Auth/Authenticate", new Pb.AuthenticateRequest { Name = "changing", Password = "old" }));
+            await node.EndAsync(null, "/etcdserverpb.Auth/Authenticate", new V3.AuthenticateRequest { Name = "changing", Password = "old" }));
     }
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class PermissionGapTests(AuthNode node) : IClassFixture<AuthNode>
         var token = await node.LoginAsync("again", "one");
         await node.ChangeAsync(new DeleteUser("again"));
         await node.ChangeAsync(new AddUser("again", "two"));
-        Assert.Equal(16, (await node.EndAsync(token, "/etcdserverpb.Maintenance/Status", new Pb.StatusRequest())).Status);
+        Assert.Equal(16, (await node.EndAsync(token, "/etcdserverpb.Maintenance/Status", new V3.StatusRequest())).Status);
     }
 
     [Fact]
@@ -128,11 +128,11 @@ public sealed class PermissionGapTests(AuthNode node) : IClassFixture<AuthNode>
     {
         Assert.Equal(
             (2, "auth: authentication failed, password was given for no password user"),
-            await node.EndAsync(null, "/etcdserverpb.Auth/Authenticate", new Pb.AuthenticateRequest { Name = "certified", Password = "" }));
+            await node.EndAsync(null, "/etcdserverpb.Auth/Authenticate", new V3.AuthenticateRequest { Name = "certified", Password = "" }));
         var root = await node.LoginAsync("root");
         await node.ChangeAsync(new AddUser("emptied", "x"));
-        Assert.Equal(0, (await node.EndAsync(root, "/etcdserverpb.Auth/UserChangePassword", new Pb.AuthUserChangePasswordRequest { Name = "emptied" })).Status);
-        Assert.Equal(3, (await node.EndAsync(null, "/etcdserverpb.Auth/Authenticate", new Pb.AuthenticateRequest { Name = "emptied" })).Status);
+        Assert.Equal(0, (await node.EndAsync(root, "/etcdserverpb.Auth/UserChangePassword", new V3.AuthUserChangePasswordRequest { Name = "emptied" })).Status);
+        Assert.Equal(3, (await node.EndAsync(null, "/etcdserverpb.Auth/Authenticate", new V3.AuthenticateRequest { Name = "emptied" })).Status);
     }
 
     [Fact]
@@ -140,7 +140,7 @@ public sealed class PermissionGapTests(AuthNode node) : IClassFixture<AuthNode>
     {
         Assert.DoesNotContain("x-secret", $"{new AddUser("u", "x-secret")} {new SetPassword("u", "x-secret")} {new SetPasswordHash("u", "x-secret")}", StringComparison.Ordinal);
         Assert.DoesNotContain("$2a$", node.Node.Auth.Users["root"].ToString(), StringComparison.Ordinal);
-        var refused = await node.EndAsync(await node.LoginAsync("reader"), "/etcdserverpb.Auth/UserAdd", new Pb.AuthUserAddRequest { Name = "u", Password = "x-secret" });
+        var refused = await node.EndAsync(await node.LoginAsync("reader"), "/etcdserverpb.Auth/UserAdd", new V3.AuthUserAddRequest { Name = "u", Password = "x-secret" });
         Assert.DoesNotContain("x-secret", refused.Message, StringComparison.Ordinal);
     }
 
@@ -164,8 +164,8 @@ public sealed class PermissionGapTests(AuthNode node) : IClassFixture<AuthNode>
     private async Task<string> WatchAsync(string user, string key, string end)
     {
         using var stream = await node.Client.OpenAsync("/etcdserverpb.Watch/Watch", ("token", await node.LoginAsync(user)));
-        await stream.SendAsync(new Pb.WatchRequest { CreateRequest = new Pb.WatchCreateRequest { Key = Bytes(key), RangeEnd = Bytes(end) } });
-        return (await stream.ReadAsync<Pb.WatchResponse>())!.CancelReason;
+        await stream.SendAsync(new V3.WatchRequest { CreateRequest = new V3.WatchCreateRequest { Key = Bytes(key), RangeEnd = Bytes(end) } });
+        return (await stream.ReadAsync<V3.WatchResponse>())!.CancelReason;
     }
 
     private static Google.Protobuf.ByteString Bytes(string text) => EtcdNode.Bytes(text);

@@ -4,7 +4,7 @@ using Lutra.Keyspace.Model;
 using Lutra.Server.Tests.Auth.Workloads;
 using Lutra.Server.Tests.Etcd;
 using Lutra.Server.Tests.Support;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Auth;
 
@@ -13,7 +13,7 @@ public sealed class RestartTests : IDisposable
 {
     private const string Range = "/etcdserverpb.KV/Range";
 
-    private static readonly Pb.RangeRequest Read = new() { Key = ByteString.CopyFromUtf8("m"), Serializable = true };
+    private static readonly V3.RangeRequest Read = new() { Key = ByteString.CopyFromUtf8("m"), Serializable = true };
 
     private readonly string folder = Directory.CreateTempSubdirectory("lutra-restart-tests-").FullName;
 
@@ -43,9 +43,9 @@ public sealed class RestartTests : IDisposable
         Assert.Equal(14, (await client.TryAsync(Range, Read)).Status);
         Assert.Equal("etcdserver: no leader", (await client.TryAsync(Range, Read, ("hasleader", "true"))).Message);
         Assert.True(first.Node.TimeWithoutLeader >= TimeSpan.FromMilliseconds(first.Node.Options.ElectionTimeoutMillis));
-        Assert.Equal(14, (await client.TryAsync("/etcdserverpb.Maintenance/Status", new Pb.StatusRequest())).Status);
-        Assert.Equal(14, (await client.TryAsync("/etcdserverpb.Maintenance/Snapshot", new Pb.SnapshotRequest())).Status);
-        var watch = new Pb.WatchRequest { CreateRequest = new() { Key = Read.Key } };
+        Assert.Equal(14, (await client.TryAsync("/etcdserverpb.Maintenance/Status", new V3.StatusRequest())).Status);
+        Assert.Equal(14, (await client.TryAsync("/etcdserverpb.Maintenance/Snapshot", new V3.SnapshotRequest())).Status);
+        var watch = new V3.WatchRequest { CreateRequest = new() { Key = Read.Key } };
         Assert.Equal(14, (await client.TryAsync("/etcdserverpb.Watch/Watch", watch)).Status);
         foreach (var path in new[] { "/key/m?consistency=local", "/keys?consistency=local", "/status", "/watch?prefix=m&from=1" })
             Assert.Equal(HttpStatusCode.ServiceUnavailable, (await client.Http.GetAsync(path)).StatusCode);
@@ -87,7 +87,7 @@ public sealed class RestartTests : IDisposable
         await OpenedAsync(first);
         Assert.Empty(first.Node.Auth.Issuers);
         using var client = new GrpcClient(first.Address);
-        var request = new Pb.AuthenticateRequest { Name = "any", Password = issuer.Token() };
+        var request = new V3.AuthenticateRequest { Name = "any", Password = issuer.Token() };
         var login = LoginAsync();
         await Poll.UntilAsync(() => first.Node.TimeWithoutLeader.TotalMilliseconds >= first.Node.Options.ElectionTimeoutMillis);
         await second.StartAsync(folder, "2", peers);
@@ -111,7 +111,7 @@ public sealed class RestartTests : IDisposable
             await node.Node.StopAsync();
             await node.StartAsync(folder);
             await OpenedAsync(node);
-            Assert.Equal(1, (await client.CallAsync<Pb.RangeResponse>(Range, Read)).Count);
+            Assert.Equal(1, (await client.CallAsync<V3.RangeResponse>(Range, Read)).Count);
         }
     }
 
@@ -141,9 +141,9 @@ public sealed class RestartTests : IDisposable
         client.Http.DefaultRequestHeaders.Authorization = null;
         await Poll.UntilAsync(() => first.Node.TimeWithoutLeader.TotalMilliseconds >= 5 * first.Node.Options.ElectionTimeoutMillis);
         const string Login = "/etcdserverpb.Auth/Authenticate";
-        Assert.Equal(3, (await client.TryAsync(Login, new Pb.AuthenticateRequest { Name = "root", Password = "wrong" })).Status);
-        var login = await client.CallAsync<Pb.AuthenticateResponse>(
-            Login, new Pb.AuthenticateRequest { Name = "root", Password = "password" });
+        Assert.Equal(3, (await client.TryAsync(Login, new V3.AuthenticateRequest { Name = "root", Password = "wrong" })).Status);
+        var login = await client.CallAsync<V3.AuthenticateResponse>(
+            Login, new V3.AuthenticateRequest { Name = "root", Password = "password" });
         Assert.Equal(0, (await client.TryAsync(Range, Read, ("token", login.Token))).Status);
     }
 

@@ -4,7 +4,7 @@ using Lutra.Client;
 using Lutra.Keyspace.Model;
 using Lutra.Node.Api.Handlers;
 using Lutra.Server.Tests.Etcd;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Auth;
 
@@ -33,7 +33,7 @@ public sealed class SharingTests(AuthNode auth) : IClassFixture<AuthNode>
     public async Task A_full_prefix_is_named_by_etcds_error_the_metrics_and_the_doctor_of_those_who_may_read_it()
     {
         var prefix = await FillPrefixAsync();
-        var put = new Pb.PutRequest { Key = EtcdNode.Bytes(prefix + "more") };
+        var put = new V3.PutRequest { Key = EtcdNode.Bytes(prefix + "more") };
         var (status, message) = await auth.EndAsync(await auth.LoginAsync("both"), "/etcdserverpb.KV/Put", put);
         Assert.Equal(8, status);
         Assert.Contains(prefix, message, StringComparison.Ordinal);

@@ -1,6 +1,6 @@
 using System.Text;
 using Lutra.Keyspace.Model;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Auth;
 
@@ -47,7 +47,7 @@ public sealed class UserRequestTests(AuthNode node) : IClassFixture<AuthNode>
 
         async Task<int> AddAsync(string hash)
         {
-            var add = new Pb.AuthUserAddRequest { Name = "hashed", HashedPassword = Convert.ToBase64String(Encoding.ASCII.GetBytes(hash)) };
+            var add = new V3.AuthUserAddRequest { Name = "hashed", HashedPassword = Convert.ToBase64String(Encoding.ASCII.GetBytes(hash)) };
             return (await node.EndAsync(await node.LoginAsync("root"), "/etcdserverpb.Auth/UserAdd", add)).Status;
         }
     }

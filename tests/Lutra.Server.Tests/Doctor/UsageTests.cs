@@ -7,7 +7,7 @@ using Lutra.Server.Doctor;
 using Lutra.Server.Tests.Auth;
 using Lutra.Server.Tests.Etcd;
 using Lutra.Server.Tests.Support;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Doctor;
 
@@ -57,9 +57,9 @@ public sealed class UsageTests(AuthNode node) : IClassFixture<AuthNode>
         var token = ("token", await node.LoginAsync("both"));
         using (var stream = await node.Client.OpenAsync("/etcdserverpb.Watch/Watch", token))
         {
-            var create = new Pb.WatchCreateRequest { Key = EtcdNode.Bytes("m/k8s/"), RangeEnd = EtcdNode.End("m/k8s/") };
+            var create = new V3.WatchCreateRequest { Key = EtcdNode.Bytes("m/k8s/"), RangeEnd = EtcdNode.End("m/k8s/") };
             for (var watch = 0; watch < 50; watch++)
-                await stream.SendAsync(new Pb.WatchRequest { CreateRequest = create });
+                await stream.SendAsync(new V3.WatchRequest { CreateRequest = create });
             await Poll.UntilAsync(async () => (await ClientAsync("both"))?.Watches == 50);
             for (var change = 0; change < 20; change++)
                 await node.Node.PutAsync("m/k8s/order", "value");
@@ -85,9 +85,9 @@ public sealed class UsageTests(AuthNode node) : IClassFixture<AuthNode>
     {
         await node.LoginAsync("root");
         var (before, key) = ((await ClientAsync(null))!.Failed, EtcdNode.Bytes("claimed/a"));
-        await node.TryAsync("expired.1", "/etcdserverpb.KV/Range", new Pb.RangeRequest { Key = key });
-        await node.TryAsync(null, "/etcdserverpb.KV/claimed", new Pb.RangeRequest());
-        await node.TryAsync(null, "/etcdserverpb.Auth/Authenticate", new Pb.AuthenticateRequest { Name = "claimed", Password = "x" });
+        await node.TryAsync("expired.1", "/etcdserverpb.KV/Range", new V3.RangeRequest { Key = key });
+        await node.TryAsync(null, "/etcdserverpb.KV/claimed", new V3.RangeRequest());
+        await node.TryAsync(null, "/etcdserverpb.Auth/Authenticate", new V3.AuthenticateRequest { Name = "claimed", Password = "x" });
         await GetAsync("claimed", "/key/claimed/a", status: 401);
         await GetAsync("claimed", "/claimed", status: 404);
         using var http = new HttpClient();
@@ -99,7 +99,7 @@ public sealed class UsageTests(AuthNode node) : IClassFixture<AuthNode>
 
         Assert.Equal(before + 7, (await ClientAsync(null))!.Failed);
         using var stream = await node.Client.OpenAsync("/etcdserverpb.Watch/Watch");
-        await stream.SendAsync(new Pb.WatchRequest { CreateRequest = new() { Key = key } });
+        await stream.SendAsync(new V3.WatchRequest { CreateRequest = new() { Key = key } });
         await Poll.UntilAsync(async () => (await ClientAsync(null))!.LastError == "user_required");
         Assert.DoesNotContain(node.Node.Clients.Report(), one => $"{one.Load.Kind}".Contains("claimed", StringComparison.Ordinal));
     }
@@ -110,7 +110,7 @@ public sealed class UsageTests(AuthNode node) : IClassFixture<AuthNode>
         var token = await AddReaderAsync("curious");
         await GetAsync("curious", "/key/m/missing", status: 404);
         Assert.True(await ClientAsync("curious") is { Requests: 1, Failed: 0, LastError: null });
-        await node.TryAsync(token, "/etcdserverpb.KV/Put", new Pb.PutRequest { Key = EtcdNode.Bytes("m/a") });
+        await node.TryAsync(token, "/etcdserverpb.KV/Put", new V3.PutRequest { Key = EtcdNode.Bytes("m/a") });
         await GetAsync("curious", "/key/secret", status: 403);
         await GetAsync("curious", "/auth/accounts", status: 403);
         Assert.True(await ClientAsync("curious") is { Requests: 4, Failed: 3, LastError: "denied" });
@@ -122,7 +122,7 @@ public sealed class UsageTests(AuthNode node) : IClassFixture<AuthNode>
         var (token, from) = (await AddReaderAsync("late"), node.Node.Revision.Value + 1);
         await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => node.Node.PutAsync("m/busy", "value").AsTask()));
         using var stream = await node.Client.OpenAsync("/etcdserverpb.Watch/Watch", ("token", token));
-        await stream.SendAsync(new Pb.WatchRequest { CreateRequest = new() { Key = EtcdNode.Bytes("m/quiet"), StartRevision = from } });
+        await stream.SendAsync(new V3.WatchRequest { CreateRequest = new() { Key = EtcdNode.Bytes("m/quiet"), StartRevision = from } });
         await Poll.UntilAsync(async () => (await ClientAsync("late"))?.Scanned == 50);
 
         using var http = new HttpClient { DefaultRequestHeaders = { Authorization = new("Bearer", token) } };
@@ -138,7 +138,7 @@ public sealed class UsageTests(AuthNode node) : IClassFixture<AuthNode>
     {
         var token = await node.LoginAsync("writer");
         for (var lease = 1; lease <= 5; lease++)
-            await node.TryAsync(token, "/etcdserverpb.Lease/LeaseGrant", new Pb.LeaseGrantRequest { ID = lease, TTL = 3600 });
+            await node.TryAsync(token, "/etcdserverpb.Lease/LeaseGrant", new V3.LeaseGrantRequest { ID = lease, TTL = 3600 });
         Assert.Equal(5, (await ClientAsync("writer"))!.Leases);
         await node.Node.RevokeLeaseAsync(2);
         await Poll.UntilAsync(async () => (await ClientAsync("writer"))!.Leases == 4);
@@ -153,8 +153,8 @@ public sealed class UsageTests(AuthNode node) : IClassFixture<AuthNode>
         var held = await RawHttp.SendAsync(
             node.Served.Server.Address.Port, "POST", "/locks/held/rest?ttl=3600", $"Authorization: Bearer {token}\r\n");
         Assert.Equal((200, 1), (held.Status, (await ClientAsync("locker"))!.Leases));
-        await node.TryAsync(token, "/v3lockpb.Lock/Lock", new Pb.LockRequest { Name = EtcdNode.Bytes("held/lock") });
-        await node.TryAsync(token, "/v3electionpb.Election/Campaign", new Pb.CampaignRequest { Name = EtcdNode.Bytes("held/election") });
+        await node.TryAsync(token, "/v3lockpb.Lock/Lock", new V3.LockRequest { Name = EtcdNode.Bytes("held/lock") });
+        await node.TryAsync(token, "/v3electionpb.Election/Campaign", new V3.CampaignRequest { Name = EtcdNode.Bytes("held/election") });
         Assert.Equal(3, (await ClientAsync("locker"))!.Leases);
     }
 

@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Etcd;
 
@@ -18,11 +18,11 @@ public sealed class AbandonedCallTests(EtcdNode node) : IClassFixture<EtcdNode>
         var (key, end) = (EtcdNode.Bytes(prefix), EtcdNode.End(prefix));
         var (method, request) = work switch
         {
-            "hash" => ("Maintenance/HashKV", (IMessage)new Pb.HashKVRequest()),
-            "snapshot" => ("Maintenance/Snapshot", new Pb.SnapshotRequest()),
-            "range" => ("KV/Range", new Pb.RangeRequest { Key = key, RangeEnd = end }),
-            "compare" => ("KV/Txn", new Pb.TxnRequest { Compare = { new Pb.Compare { Key = key, RangeEnd = end, Version = 1 } } }),
-            _ => ("KV/DeleteRange", new Pb.DeleteRangeRequest { Key = key, RangeEnd = end }),
+            "hash" => ("Maintenance/HashKV", (IMessage)new V3.HashKVRequest()),
+            "snapshot" => ("Maintenance/Snapshot", new V3.SnapshotRequest()),
+            "range" => ("KV/Range", new V3.RangeRequest { Key = key, RangeEnd = end }),
+            "compare" => ("KV/Txn", new V3.TxnRequest { Compare = { new V3.Compare { Key = key, RangeEnd = end, Version = 1 } } }),
+            _ => ("KV/DeleteRange", new V3.DeleteRangeRequest { Key = key, RangeEnd = end }),
         };
         var accounts = node.Node.Clients;
         var slices = work is "hash" or "snapshot" ? accounts.Maintenance : accounts.Slices;

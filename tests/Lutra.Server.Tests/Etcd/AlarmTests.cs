@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Google.Protobuf;
 using Action = Lutra.Protocol.Etcd.AlarmRequest.Types.AlarmAction;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Etcd;
 
@@ -15,26 +15,26 @@ public sealed class AlarmTests(EtcdNode node) : IClassFixture<EtcdNode>
     [Fact]
     public async Task An_alarm_is_raised_listed_and_cleared()
     {
-        Assert.Equal("", await ChangeAsync(Action.Activate, 5, Pb.AlarmType.None));
-        Assert.Equal("5 Nospace", await ChangeAsync(Action.Activate, 5, Pb.AlarmType.Nospace));
-        Assert.Equal("5 Nospace", await ChangeAsync(Action.Activate, 5, Pb.AlarmType.Nospace));
-        Assert.Equal("0 Corrupt", await ChangeAsync(Action.Activate, 0, Pb.AlarmType.Corrupt));
-        Assert.Equal("5 Nospace, 0 Corrupt", await ChangeAsync(Action.Get, 0, Pb.AlarmType.None));
-        Assert.Equal("5 Nospace", await ChangeAsync(Action.Get, 9, Pb.AlarmType.Nospace));
-        Assert.Equal("0 Corrupt", await ChangeAsync(Action.Get, 9, Pb.AlarmType.Corrupt));
-        Assert.Equal("", await ChangeAsync(Action.Get, 0, (Pb.AlarmType)7));
+        Assert.Equal("", await ChangeAsync(Action.Activate, 5, V3.AlarmType.None));
+        Assert.Equal("5 Nospace", await ChangeAsync(Action.Activate, 5, V3.AlarmType.Nospace));
+        Assert.Equal("5 Nospace", await ChangeAsync(Action.Activate, 5, V3.AlarmType.Nospace));
+        Assert.Equal("0 Corrupt", await ChangeAsync(Action.Activate, 0, V3.AlarmType.Corrupt));
+        Assert.Equal("5 Nospace, 0 Corrupt", await ChangeAsync(Action.Get, 0, V3.AlarmType.None));
+        Assert.Equal("5 Nospace", await ChangeAsync(Action.Get, 9, V3.AlarmType.Nospace));
+        Assert.Equal("0 Corrupt", await ChangeAsync(Action.Get, 9, V3.AlarmType.Corrupt));
+        Assert.Equal("", await ChangeAsync(Action.Get, 0, (V3.AlarmType)7));
 
-        var status = await node.Client.CallAsync<Pb.StatusResponse>("/etcdserverpb.Maintenance/Status", new Pb.StatusRequest());
+        var status = await node.Client.CallAsync<V3.StatusResponse>("/etcdserverpb.Maintenance/Status", new V3.StatusRequest());
         Assert.Equal(["memberID:5 alarm:NOSPACE ", "alarm:CORRUPT "], status.Errors);
 
-        Assert.Equal("", await ChangeAsync(Action.Deactivate, 6, Pb.AlarmType.Nospace));
-        Assert.Equal("", await ChangeAsync(Action.Deactivate, 5, Pb.AlarmType.None));
-        Assert.Equal("", await ChangeAsync(Action.Deactivate, 5, (Pb.AlarmType)7));
-        Assert.Equal("5 Nospace", await ChangeAsync(Action.Deactivate, 5, Pb.AlarmType.Nospace));
-        Assert.Equal("0 Corrupt", await ChangeAsync(Action.Deactivate, 0, Pb.AlarmType.Corrupt));
-        Assert.Equal("", await ChangeAsync(Action.Get, 0, Pb.AlarmType.None));
-        await node.RefusedAsync(Alarm, new Pb.AlarmRequest { Action = Action.Activate, Alarm = (Pb.AlarmType)7 }, 3, "lutra: unknown alarm 7");
-        await node.RefusedAsync(Alarm, new Pb.AlarmRequest { Action = (Action)9 }, 3, "lutra: unknown alarm action 9");
+        Assert.Equal("", await ChangeAsync(Action.Deactivate, 6, V3.AlarmType.Nospace));
+        Assert.Equal("", await ChangeAsync(Action.Deactivate, 5, V3.AlarmType.None));
+        Assert.Equal("", await ChangeAsync(Action.Deactivate, 5, (V3.AlarmType)7));
+        Assert.Equal("5 Nospace", await ChangeAsync(Action.Deactivate, 5, V3.AlarmType.Nospace));
+        Assert.Equal("0 Corrupt", await ChangeAsync(Action.Deactivate, 0, V3.AlarmType.Corrupt));
+        Assert.Equal("", await ChangeAsync(Action.Get, 0, V3.AlarmType.None));
+        await node.RefusedAsync(Alarm, new V3.AlarmRequest { Action = Action.Activate, Alarm = (V3.AlarmType)7 }, 3, "lutra: unknown alarm 7");
+        await node.RefusedAsync(Alarm, new V3.AlarmRequest { Action = (Action)9 }, 3, "lutra: unknown alarm action 9");
     }
 
     [Fact]
@@ -42,16 +42,16 @@ public sealed class AlarmTests(EtcdNode node) : IClassFixture<EtcdNode>
     {
         var key = node.Name();
         await node.PutAsync(key, "x");
-        await ChangeAsync(Action.Activate, 1, Pb.AlarmType.Nospace);
-        await node.RefusedAsync("/etcdserverpb.KV/Put", new Pb.PutRequest { Key = EtcdNode.Bytes(key) }, 8, Full);
-        await node.RefusedAsync("/etcdserverpb.KV/Txn", new Pb.TxnRequest { Failure = { Put(key) } }, 8, Full);
-        await node.RefusedAsync("/etcdserverpb.Lease/LeaseGrant", new Pb.LeaseGrantRequest { TTL = 60 }, 8, Full);
-        Assert.Equal(1, (await node.RangeAsync(new Pb.RangeRequest { Key = EtcdNode.Bytes(key) })).Count);
+        await ChangeAsync(Action.Activate, 1, V3.AlarmType.Nospace);
+        await node.RefusedAsync("/etcdserverpb.KV/Put", new V3.PutRequest { Key = EtcdNode.Bytes(key) }, 8, Full);
+        await node.RefusedAsync("/etcdserverpb.KV/Txn", new V3.TxnRequest { Failure = { Put(key) } }, 8, Full);
+        await node.RefusedAsync("/etcdserverpb.Lease/LeaseGrant", new V3.LeaseGrantRequest { TTL = 60 }, 8, Full);
+        Assert.Equal(1, (await node.RangeAsync(new V3.RangeRequest { Key = EtcdNode.Bytes(key) })).Count);
         Assert.Equal(1, (await node.DeleteAsync(key)).Deleted);
         Assert.Equal((503, "ALARM NOSPACE"), await HealthAsync("/health"));
         Assert.Equal((503, "ALARM NOSPACE"), await HealthAsync("/health?exclude=CORRUPT"));
         Assert.Equal(200, (await HealthAsync("/health?exclude=NOSPACE")).Status);
-        await ChangeAsync(Action.Deactivate, 1, Pb.AlarmType.Nospace);
+        await ChangeAsync(Action.Deactivate, 1, V3.AlarmType.Nospace);
         await node.PutAsync(key, "x");
         Assert.Equal(200, (await HealthAsync("/health")).Status);
     }
@@ -61,20 +61,20 @@ public sealed class AlarmTests(EtcdNode node) : IClassFixture<EtcdNode>
     {
         var key = node.Name();
         await node.PutAsync(key, "x");
-        await ChangeAsync(Action.Activate, 1, Pb.AlarmType.Corrupt);
+        await ChangeAsync(Action.Activate, 1, V3.AlarmType.Corrupt);
         foreach (var (path, request) in (List<(string, IMessage)>)
         [
-            ("/etcdserverpb.KV/Put", new Pb.PutRequest { Key = EtcdNode.Bytes(key) }), ("/etcdserverpb.KV/DeleteRange", new Pb.DeleteRangeRequest { Key = EtcdNode.Bytes(key) }),
-            ("/etcdserverpb.KV/Txn", new Pb.TxnRequest { Success = { Put(key) } }), ("/etcdserverpb.KV/Compact", new Pb.CompactionRequest { Revision = 1 }),
-            ("/etcdserverpb.Lease/LeaseGrant", new Pb.LeaseGrantRequest { TTL = 60 }), ("/etcdserverpb.Lease/LeaseRevoke", new Pb.LeaseRevokeRequest { ID = 5 }),
+            ("/etcdserverpb.KV/Put", new V3.PutRequest { Key = EtcdNode.Bytes(key) }), ("/etcdserverpb.KV/DeleteRange", new V3.DeleteRangeRequest { Key = EtcdNode.Bytes(key) }),
+            ("/etcdserverpb.KV/Txn", new V3.TxnRequest { Success = { Put(key) } }), ("/etcdserverpb.KV/Compact", new V3.CompactionRequest { Revision = 1 }),
+            ("/etcdserverpb.Lease/LeaseGrant", new V3.LeaseGrantRequest { TTL = 60 }), ("/etcdserverpb.Lease/LeaseRevoke", new V3.LeaseRevokeRequest { ID = 5 }),
         ])
             await node.RefusedAsync(path, request, 15, Corrupt);
 
         // Errors in the request itself are reported first.
-        await node.RefusedAsync("/etcdserverpb.KV/Put", new Pb.PutRequest(), 3, "etcdserver: key is not provided");
-        Assert.Equal(1, (await node.RangeAsync(new Pb.RangeRequest { Key = EtcdNode.Bytes(key) })).Count);
-        var read = new Pb.TxnRequest { Success = { new Pb.RequestOp { RequestRange = new Pb.RangeRequest { Key = EtcdNode.Bytes(key) } } } };
-        Assert.True((await node.Client.CallAsync<Pb.TxnResponse>("/etcdserverpb.KV/Txn", read)).Succeeded);
+        await node.RefusedAsync("/etcdserverpb.KV/Put", new V3.PutRequest(), 3, "etcdserver: key is not provided");
+        Assert.Equal(1, (await node.RangeAsync(new V3.RangeRequest { Key = EtcdNode.Bytes(key) })).Count);
+        var read = new V3.TxnRequest { Success = { new V3.RequestOp { RequestRange = new V3.RangeRequest { Key = EtcdNode.Bytes(key) } } } };
+        Assert.True((await node.Client.CallAsync<V3.TxnResponse>("/etcdserverpb.KV/Txn", read)).Succeeded);
 
         // Over REST, and to probes.
         using var http = new HttpClient { BaseAddress = new Uri($"http://{node.Served.Address}") };
@@ -87,7 +87,7 @@ public sealed class AlarmTests(EtcdNode node) : IClassFixture<EtcdNode>
         using var ready = await http.GetAsync("/readyz/data_corruption");
         Assert.Equal(503, (int)ready.StatusCode);
         Assert.Contains("alarm activated: CORRUPT", await ready.Content.ReadAsStringAsync(), StringComparison.Ordinal);
-        await ChangeAsync(Action.Deactivate, 1, Pb.AlarmType.Corrupt);
+        await ChangeAsync(Action.Deactivate, 1, V3.AlarmType.Corrupt);
         await node.PutAsync(key, "x");
     }
 
@@ -107,7 +107,7 @@ public sealed class AlarmTests(EtcdNode node) : IClassFixture<EtcdNode>
         Assert.Equal("", await PostAsync("{}"));
     }
 
-    private static Pb.RequestOp Put(string key) => new() { RequestPut = new Pb.PutRequest { Key = EtcdNode.Bytes(key) } };
+    private static V3.RequestOp Put(string key) => new() { RequestPut = new V3.PutRequest { Key = EtcdNode.Bytes(key) } };
 
     private async Task<(int Status, string Reason)> HealthAsync(string path)
     {
@@ -116,9 +116,9 @@ public sealed class AlarmTests(EtcdNode node) : IClassFixture<EtcdNode>
         return ((int)reply.StatusCode, JsonDocument.Parse(await reply.Content.ReadAsStringAsync()).RootElement.GetProperty("reason").GetString()!);
     }
 
-    private async Task<string> ChangeAsync(Action action, ulong member, Pb.AlarmType alarm)
+    private async Task<string> ChangeAsync(Action action, ulong member, V3.AlarmType alarm)
     {
-        var reply = await node.Client.CallAsync<Pb.AlarmResponse>(Alarm, new Pb.AlarmRequest { Action = action, MemberID = member, Alarm = alarm });
+        var reply = await node.Client.CallAsync<V3.AlarmResponse>(Alarm, new V3.AlarmRequest { Action = action, MemberID = member, Alarm = alarm });
         Assert.NotEqual(0UL, reply.Header.MemberId);
         return string.Join(", ", reply.Alarms.Select(each => $"{each.MemberID} {each.Alarm}"));
     }

@@ -1,6 +1,6 @@
 using Lutra.Server.Tests.Http2;
 using Lutra.Server.Tests.Support;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Etcd;
 
@@ -60,11 +60,11 @@ public sealed class ConnectionTests : IAsyncLifetime
     {
         using var client = new GrpcClient(Served.Address);
         using var watch = await client.OpenAsync(Watch);
-        await watch.SendAsync(new Pb.WatchRequest { CreateRequest = new() { Key = EtcdNode.Bytes("a") } });
-        Assert.True((await watch.ReadAsync<Pb.WatchResponse>())!.Created);
+        await watch.SendAsync(new V3.WatchRequest { CreateRequest = new() { Key = EtcdNode.Bytes("a") } });
+        Assert.True((await watch.ReadAsync<V3.WatchResponse>())!.Created);
         using var keeping = await client.OpenAsync("/etcdserverpb.Lease/LeaseKeepAlive");
-        await keeping.SendAsync(new Pb.LeaseKeepAliveRequest { ID = 5 });
-        Assert.NotNull(await keeping.ReadAsync<Pb.LeaseKeepAliveResponse>());
+        await keeping.SendAsync(new V3.LeaseKeepAliveRequest { ID = 5 });
+        Assert.NotNull(await keeping.ReadAsync<V3.LeaseKeepAliveResponse>());
         var stopping = Served.Server.StopAsync();
         await EndsAsync(watch);
         await EndsAsync(keeping);
@@ -72,7 +72,7 @@ public sealed class ConnectionTests : IAsyncLifetime
 
         static async Task EndsAsync(GrpcStream stream)
         {
-            Assert.Null(await stream.ReadAsync<Pb.WatchResponse>());
+            Assert.Null(await stream.ReadAsync<V3.WatchResponse>());
             Assert.Equal((14, "etcdserver: server stopped"), (stream.End.Status, stream.End.Message));
         }
     }
@@ -89,9 +89,9 @@ public sealed class ConnectionTests : IAsyncLifetime
             var opened = new List<GrpcStream>();
             while (opened.Count < Streams)
                 opened.AddRange(await Task.WhenAll(Enumerable.Range(0, OpenedAtOnce).Select(_ => WatchAsync(client))));
-            var put = await client.CallAsync<Pb.PutResponse>("/etcdserverpb.KV/Put", new Pb.PutRequest { Key = EtcdNode.Bytes("all of them") });
+            var put = await client.CallAsync<V3.PutResponse>("/etcdserverpb.KV/Put", new V3.PutRequest { Key = EtcdNode.Bytes("all of them") });
             foreach (var stream in opened)
-                Assert.Equal(put.Header.Revision, (await stream.ReadAsync<Pb.WatchResponse>())!.Events.Single().Kv.ModRevision);
+                Assert.Equal(put.Header.Revision, (await stream.ReadAsync<V3.WatchResponse>())!.Events.Single().Kv.ModRevision);
             foreach (var stream in opened)
                 stream.Dispose();
             await Poll.UntilAsync(async () => (await Served.Node.ReportAsync(TimeSpan.FromMinutes(2))).State!.Watches == 0);
@@ -100,8 +100,8 @@ public sealed class ConnectionTests : IAsyncLifetime
         static async Task<GrpcStream> WatchAsync(GrpcClient client)
         {
             var stream = await client.OpenAsync(Watch);
-            await stream.SendAsync(new Pb.WatchRequest { CreateRequest = new() { Key = EtcdNode.Bytes("all of them") } });
-            Assert.True((await stream.ReadAsync<Pb.WatchResponse>())!.Created);
+            await stream.SendAsync(new V3.WatchRequest { CreateRequest = new() { Key = EtcdNode.Bytes("all of them") } });
+            Assert.True((await stream.ReadAsync<V3.WatchResponse>())!.Created);
             return stream;
         }
     }
@@ -119,14 +119,14 @@ public sealed class ConnectionTests : IAsyncLifetime
         {
             for (var number = 0; number < (stream == slow ? Watches : 1); number++)
             {
-                await stream.SendAsync(new Pb.WatchRequest { CreateRequest = new() { Key = EtcdNode.Bytes("large") } });
-                Assert.True((await stream.ReadAsync<Pb.WatchResponse>())!.Created);
+                await stream.SendAsync(new V3.WatchRequest { CreateRequest = new() { Key = EtcdNode.Bytes("large") } });
+                Assert.True((await stream.ReadAsync<V3.WatchResponse>())!.Created);
             }
         }
 
         var before = Environment.WorkingSet;
         for (var number = 0; number < Changes; number++)
-            await client.CallAsync<Pb.PutResponse>("/etcdserverpb.KV/Put", new Pb.PutRequest { Key = EtcdNode.Bytes("large"), Value = value });
+            await client.CallAsync<V3.PutResponse>("/etcdserverpb.KV/Put", new V3.PutRequest { Key = EtcdNode.Bytes("large"), Value = value });
         await HearAsync(quick, 1, Changes);
 
         // Twenty watches of twelve megabytes each that nobody reads. The queued data are bounded.
@@ -140,7 +140,7 @@ public sealed class ConnectionTests : IAsyncLifetime
         var last = new long[watches];
         for (var left = watches * changes; left > 0;)
         {
-            var response = (await stream.ReadAsync<Pb.WatchResponse>())!;
+            var response = (await stream.ReadAsync<V3.WatchResponse>())!;
             foreach (var change in response.Events)
             {
                 Assert.True(change.Kv.ModRevision == last[response.WatchId] + 1 || last[response.WatchId] == 0);

@@ -3,7 +3,7 @@ using Google.Protobuf;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Etcd;
 using Lutra.Server.Tests.Support;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Etcd;
 
@@ -45,13 +45,13 @@ public sealed class EtcdNode : IAsyncLifetime
     /// <summary>A new name with a trailing slash.</summary>
     internal string Name() => $"test{Interlocked.Increment(ref names)}/";
 
-    internal Task<Pb.PutResponse> PutAsync(string key, string value, long lease = 0) =>
-        Client.CallAsync<Pb.PutResponse>("/etcdserverpb.KV/Put", new Pb.PutRequest { Key = Bytes(key), Value = Bytes(value), Lease = lease });
+    internal Task<V3.PutResponse> PutAsync(string key, string value, long lease = 0) =>
+        Client.CallAsync<V3.PutResponse>("/etcdserverpb.KV/Put", new V3.PutRequest { Key = Bytes(key), Value = Bytes(value), Lease = lease });
 
-    internal Task<Pb.DeleteRangeResponse> DeleteAsync(string key) =>
-        Client.CallAsync<Pb.DeleteRangeResponse>("/etcdserverpb.KV/DeleteRange", new Pb.DeleteRangeRequest { Key = Bytes(key) });
+    internal Task<V3.DeleteRangeResponse> DeleteAsync(string key) =>
+        Client.CallAsync<V3.DeleteRangeResponse>("/etcdserverpb.KV/DeleteRange", new V3.DeleteRangeRequest { Key = Bytes(key) });
 
-    internal Task<Pb.RangeResponse> RangeAsync(Pb.RangeRequest request) => Client.CallAsync<Pb.RangeResponse>("/etcdserverpb.KV/Range", request);
+    internal Task<V3.RangeResponse> RangeAsync(V3.RangeRequest request) => Client.CallAsync<V3.RangeResponse>("/etcdserverpb.KV/Range", request);
 
     internal async Task RefusedAsync(string path, IMessage request, int status, string message)
     {

@@ -4,7 +4,7 @@ using Google.Protobuf.Reflection;
 using Lutra.Protocol.Etcd;
 using Lutra.Server.Etcd.Gateway;
 using Lutra.Server.Etcd.Grpc;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Etcd;
 
@@ -19,7 +19,7 @@ public sealed class GatewayJsonTests
     [InlineData("""{"limit":-9007199254740993,"revision":9007199254740993}""", """{"limit":"-9007199254740993","revision":"9007199254740993"}""")]
     [InlineData("""{"key":"-_8"}""", """{"key":"+/8="}""")]
     public void A_request_means_the_same_as_to_the_protobuf_parser(string json, string? canonical) =>
-        Assert.Equal(Reference.Parse<Pb.RangeRequest>(canonical ?? json).ToByteArray(), Parse(Pb.RangeRequest.Descriptor, json));
+        Assert.Equal(Reference.Parse<V3.RangeRequest>(canonical ?? json).ToByteArray(), Parse(V3.RangeRequest.Descriptor, json));
 
     [Theory]
     [InlineData("9007199254740993")]
@@ -33,13 +33,13 @@ public sealed class GatewayJsonTests
     [InlineData("""{"compare":[{"version":9223372036854775808}]}""")]
     [InlineData("""{"compare":[{"version":1,"lease":1}]}""")]
     public void A_malformed_request_is_refused(string json) =>
-        Assert.Equal(GrpcStatusCode.InvalidArgument, Assert.Throws<GrpcException>(() => Parse(Pb.TxnRequest.Descriptor, json)).Code);
+        Assert.Equal(GrpcStatusCode.InvalidArgument, Assert.Throws<GrpcException>(() => Parse(V3.TxnRequest.Descriptor, json)).Code);
 
     [Fact]
     public void A_large_value_takes_no_more_memory_than_is_reserved_for_it()
     {
         var json = Encoding.UTF8.GetBytes($$"""{"value":"{{Convert.ToBase64String(new byte[1_000_000])}}"}""");
-        var shape = Pb.PutRequest.Descriptor;
+        var shape = V3.PutRequest.Descriptor;
         var before = GC.GetAllocatedBytesForCurrentThread();
         GatewayJson.Parse(shape, new(json));
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 2 * json.Length);

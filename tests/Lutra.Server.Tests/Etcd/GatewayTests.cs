@@ -3,7 +3,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Etcd;
 
@@ -141,11 +141,11 @@ public sealed class GatewayTests(EtcdNode node) : IClassFixture<EtcdNode>
         var body = Encoding.UTF8.GetBytes("""  {"ID":"5","more":[{"a":"}"},[1,2],"\"{"]} {"ID":"6"} {"ID":7}""");
         var requests = new Server.Etcd.Gateway.GatewayMessageReader(
             new(System.IO.Pipelines.PipeReader.Create(new MemoryStream(body), new System.IO.Pipelines.StreamPipeReaderOptions(bufferSize: 1, minimumReadSize: 1))),
-            Pb.LeaseKeepAliveRequest.Descriptor, sizeBytesMax: 1000);
+            V3.LeaseKeepAliveRequest.Descriptor, sizeBytesMax: 1000);
         foreach (var lease in (long[])[5, 6, 7])
         {
             Assert.True(await requests.ReadAsync(default));
-            Assert.Equal(lease, Pb.LeaseKeepAliveRequest.Parser.ParseFrom(requests.Message.Span).ID);
+            Assert.Equal(lease, V3.LeaseKeepAliveRequest.Parser.ParseFrom(requests.Message.Span).ID);
         }
 
         Assert.False(await requests.ReadAsync(default));

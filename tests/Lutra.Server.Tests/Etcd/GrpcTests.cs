@@ -1,7 +1,7 @@
 using System.IO.Compression;
 using System.Net;
 using Google.Protobuf;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Etcd;
 
@@ -11,7 +11,7 @@ public sealed class GrpcTests(EtcdNode node) : IClassFixture<EtcdNode>
     private const string Range = "/etcdserverpb.KV/Range";
     private const string Put = "/etcdserverpb.KV/Put";
 
-    private static readonly Pb.RangeRequest Look = new() { Key = EtcdNode.Bytes("a") };
+    private static readonly V3.RangeRequest Look = new() { Key = EtcdNode.Bytes("a") };
 
     [Theory]
     [InlineData("/etcdserverpb.KV/RangeBackwards", "unknown method RangeBackwards for service etcdserverpb.KV")]
@@ -42,7 +42,7 @@ public sealed class GrpcTests(EtcdNode node) : IClassFixture<EtcdNode>
     [Fact]
     public async Task A_message_may_come_compressed()
     {
-        var request = new Pb.PutRequest { Key = EtcdNode.Bytes(node.Name()), Value = EtcdNode.Bytes(new string('x', 100_000)) };
+        var request = new V3.PutRequest { Key = EtcdNode.Bytes(node.Name()), Value = EtcdNode.Bytes(new string('x', 100_000)) };
         var packed = Zip(request.ToByteArray());
         Assert.True(packed.Length < 10_000);
         var end = await node.Client.TryAsync(Put, GrpcClient.Frame(packed, isCompressed: true), ("grpc-encoding", "gzip"));
@@ -65,7 +65,7 @@ public sealed class GrpcTests(EtcdNode node) : IClassFixture<EtcdNode>
         Assert.Equal(13, (await node.Client.TryAsync(Put, GrpcClient.Frame([1, 2, 3], isCompressed: true), ("grpc-encoding", "gzip"))).Status);
         Assert.Equal(13, (await node.Client.TryAsync(Put, GrpcClient.Frame([1, 2, 3], isCompressed: true))).Status);
         Assert.Equal(13, (await node.Client.TryAsync(Put, GrpcClient.Frame([], isCompressed: true), ("grpc-encoding", "gzip"))).Status);
-        var packed = Zip(new Pb.PutRequest { Key = EtcdNode.Bytes(node.Name()), Value = EtcdNode.Bytes(new string('x', 1000)) }.ToByteArray());
+        var packed = Zip(new V3.PutRequest { Key = EtcdNode.Bytes(node.Name()), Value = EtcdNode.Bytes(new string('x', 1000)) }.ToByteArray());
         Assert.Equal(13, (await node.Client.TryAsync(Put, GrpcClient.Frame(packed[..^9], isCompressed: true), ("grpc-encoding", "gzip"))).Status);
     }
 
@@ -75,7 +75,7 @@ public sealed class GrpcTests(EtcdNode node) : IClassFixture<EtcdNode>
         byte[] message = [0x1a, 0xff, 0xff, 0xff, 0xff, 7];
         using var stream = await node.Client.OpenAsync("/etcdserverpb.Watch/Watch");
         await stream.SendBytesAsync(GrpcClient.Frame(message));
-        Assert.Null(await stream.ReadAsync<Pb.WatchResponse>());
+        Assert.Null(await stream.ReadAsync<V3.WatchResponse>());
         Assert.Equal(13, stream.End.Status);
         Assert.StartsWith("grpc: error unmarshalling request: proto: ", stream.End.Message, StringComparison.Ordinal);
     }
@@ -87,7 +87,7 @@ public sealed class GrpcTests(EtcdNode node) : IClassFixture<EtcdNode>
     [InlineData(1_572_864, 0, "")]
     public async Task Messages_and_write_requests_have_size_limits(int bytes, int status, string message)
     {
-        var request = new Pb.PutRequest { Key = EtcdNode.Bytes("large"), Value = ByteString.CopyFrom(new byte[bytes - 100]) };
+        var request = new V3.PutRequest { Key = EtcdNode.Bytes("large"), Value = ByteString.CopyFrom(new byte[bytes - 100]) };
         request.Value = ByteString.CopyFrom(new byte[bytes - 100 + (bytes - request.CalculateSize())]);
         Assert.Equal(bytes, request.CalculateSize());
         var end = await node.Client.TryAsync(Put, request);
@@ -132,15 +132,15 @@ public sealed class GrpcTests(EtcdNode node) : IClassFixture<EtcdNode>
     public async Task An_expired_deadline_ends_a_call()
     {
         var name = node.Name();
-        var held = await node.Client.CallAsync<Pb.LockResponse>("/v3lockpb.Lock/Lock", new Pb.LockRequest { Name = EtcdNode.Bytes(name) });
-        var waiting = await node.Client.TryAsync("/v3lockpb.Lock/Lock", new Pb.LockRequest { Name = EtcdNode.Bytes(name) }, ("grpc-timeout", "50m"));
+        var held = await node.Client.CallAsync<V3.LockResponse>("/v3lockpb.Lock/Lock", new V3.LockRequest { Name = EtcdNode.Bytes(name) });
+        var waiting = await node.Client.TryAsync("/v3lockpb.Lock/Lock", new V3.LockRequest { Name = EtcdNode.Bytes(name) }, ("grpc-timeout", "50m"));
         Assert.Equal((4, "context deadline exceeded"), (waiting.Status, waiting.Message));
         Assert.Equal((4, "context deadline exceeded"), await EndAsync(("grpc-timeout", "1n")));
         Assert.Equal(0, (await EndAsync(("grpc-timeout", "99999999H"))).Status);
         Assert.Equal(0, (await EndAsync(("grpc-timeout", "10S"))).Status);
         foreach (var malformed in (string[])["10", "S", "-1S", "123456789S", "1x"])
             Assert.Equal(13, (await EndAsync(("grpc-timeout", malformed))).Status);
-        await node.Client.CallAsync<Pb.UnlockResponse>("/v3lockpb.Lock/Unlock", new Pb.UnlockRequest { Key = held.Key });
+        await node.Client.CallAsync<V3.UnlockResponse>("/v3lockpb.Lock/Unlock", new V3.UnlockRequest { Key = held.Key });
     }
 
     [Theory]

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text;
 using Google.Protobuf;
 using Lutra.Server.Etcd.Gateway;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Etcd;
 
@@ -17,23 +17,23 @@ public sealed class JsonTranscoderTests
     [InlineData(100_000)]
     public void The_result_is_that_of_protobufs_formatter_wherever_the_input_is_split(int pieceBytes)
     {
-        var large = new Pb.KeyValue { Key = EtcdNode.Bytes("k"), Value = EtcdNode.Bytes(new string('v', 10_000)), Lease = -1 };
+        var large = new V3.KeyValue { Key = EtcdNode.Bytes("k"), Value = EtcdNode.Bytes(new string('v', 10_000)), Lease = -1 };
         IMessage[] messages =
         [
-            new Pb.PutResponse(),
-            new Pb.TxnResponse
+            new V3.PutResponse(),
+            new V3.TxnResponse
             {
                 Header = new() { ClusterId = ulong.MaxValue },
                 Succeeded = true,
-                Responses = { new Pb.ResponseOp { ResponseTxn = new() { Header = new() } }, new Pb.ResponseOp { ResponseRange = new() { Kvs = { large, large }, Count = 2 } } },
+                Responses = { new V3.ResponseOp { ResponseTxn = new() { Header = new() } }, new V3.ResponseOp { ResponseRange = new() { Kvs = { large, large }, Count = 2 } } },
             },
-            new Pb.WatchResponse { WatchId = -1, Events = { new Pb.Event { Type = Pb.Event.Types.EventType.Delete, Kv = large } } },
-            new Pb.LeaseTimeToLiveResponse { Keys = { ByteString.Empty, EtcdNode.Bytes("ab"), ByteString.Empty } },
-            new Pb.HashResponse { Hash = uint.MaxValue },
+            new V3.WatchResponse { WatchId = -1, Events = { new V3.Event { Type = V3.Event.Types.EventType.Delete, Kv = large } } },
+            new V3.LeaseTimeToLiveResponse { Keys = { ByteString.Empty, EtcdNode.Bytes("ab"), ByteString.Empty } },
+            new V3.HashResponse { Hash = uint.MaxValue },
         ];
         Assert.All(messages, message => Assert.Equal(Reference.Format(message).Replace(" ", "", StringComparison.Ordinal), Transcode(message, pieceBytes)));
         Assert.Equal(
-            """{"users":["a \" b","c \\","","ö, d"]}""", Transcode(new Pb.AuthUserListResponse { Users = { "a \" b", "c \\", "", "ö, d" } }, pieceBytes));
+            """{"users":["a \" b","c \\","","ö, d"]}""", Transcode(new V3.AuthUserListResponse { Users = { "a \" b", "c \\", "", "ö, d" } }, pieceBytes));
     }
 
     private static string Transcode(IMessage message, int pieceBytes)

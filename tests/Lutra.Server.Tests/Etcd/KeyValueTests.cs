@@ -1,5 +1,5 @@
 using Order = Lutra.Protocol.Etcd.RangeRequest.Types.SortOrder;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 using Result = Lutra.Protocol.Etcd.Compare.Types.CompareResult;
 using Target = Lutra.Protocol.Etcd.Compare.Types.CompareTarget;
 
@@ -29,9 +29,9 @@ public sealed class KeyValueTests(EtcdNode node) : IClassFixture<EtcdNode>
     public async Task An_unknown_sort_order_is_refused()
     {
         const string Message = "etcdserver: invalid sort option";
-        await node.RefusedAsync(Range, new Pb.RangeRequest { Key = EtcdNode.Bytes("a"), SortOrder = (Order)7 }, 3, Message);
-        await node.RefusedAsync(Range, new Pb.RangeRequest { Key = EtcdNode.Bytes("a"), SortTarget = (Pb.RangeRequest.Types.SortTarget)9 }, 3, Message);
-        await node.RefusedAsync(Range, new Pb.RangeRequest { SortOrder = (Order)7 }, 3, "etcdserver: key is not provided");
+        await node.RefusedAsync(Range, new V3.RangeRequest { Key = EtcdNode.Bytes("a"), SortOrder = (Order)7 }, 3, Message);
+        await node.RefusedAsync(Range, new V3.RangeRequest { Key = EtcdNode.Bytes("a"), SortTarget = (V3.RangeRequest.Types.SortTarget)9 }, 3, Message);
+        await node.RefusedAsync(Range, new V3.RangeRequest { SortOrder = (Order)7 }, 3, "etcdserver: key is not provided");
     }
 
     [Fact]
@@ -49,9 +49,9 @@ public sealed class KeyValueTests(EtcdNode node) : IClassFixture<EtcdNode>
         await AssertKeysAsync(request => request.MinModRevision = -1, "a", "b");
         await AssertKeysAsync(request => (request.Limit, request.Revision) = (-5, -5), "a", "b");
 
-        async Task AssertKeysAsync(Action<Pb.RangeRequest> change, params string[] keys)
+        async Task AssertKeysAsync(Action<V3.RangeRequest> change, params string[] keys)
         {
-            var request = new Pb.RangeRequest { Key = EtcdNode.Bytes(name), RangeEnd = EtcdNode.End(name) };
+            var request = new V3.RangeRequest { Key = EtcdNode.Bytes(name), RangeEnd = EtcdNode.End(name) };
             change(request);
             var reply = await node.RangeAsync(request);
             Assert.Equal(keys, reply.Kvs.Select(found => found.Key.ToStringUtf8()[name.Length..]));
@@ -62,11 +62,11 @@ public sealed class KeyValueTests(EtcdNode node) : IClassFixture<EtcdNode>
     [Fact]
     public async Task Invalid_puts_are_refused_with_etcds_errors()
     {
-        await node.RefusedAsync(Put, new Pb.PutRequest(), 3, "etcdserver: key is not provided");
-        await node.RefusedAsync(Put, new Pb.PutRequest { Key = EtcdNode.Bytes("a"), Value = EtcdNode.Bytes("b"), IgnoreValue = true }, 3, "etcdserver: value is provided");
-        await node.RefusedAsync(Put, new Pb.PutRequest { Key = EtcdNode.Bytes("a"), Lease = 5, IgnoreLease = true }, 3, "etcdserver: lease is provided");
-        await node.RefusedAsync(Put, new Pb.PutRequest { Key = EtcdNode.Bytes("a"), Lease = 5 }, 5, "etcdserver: requested lease not found");
-        await node.RefusedAsync(Put, new Pb.PutRequest { Key = EtcdNode.Bytes(new string('k', 65_537)) }, 3, "etcdserver: request is too large");
+        await node.RefusedAsync(Put, new V3.PutRequest(), 3, "etcdserver: key is not provided");
+        await node.RefusedAsync(Put, new V3.PutRequest { Key = EtcdNode.Bytes("a"), Value = EtcdNode.Bytes("b"), IgnoreValue = true }, 3, "etcdserver: value is provided");
+        await node.RefusedAsync(Put, new V3.PutRequest { Key = EtcdNode.Bytes("a"), Lease = 5, IgnoreLease = true }, 3, "etcdserver: lease is provided");
+        await node.RefusedAsync(Put, new V3.PutRequest { Key = EtcdNode.Bytes("a"), Lease = 5 }, 5, "etcdserver: requested lease not found");
+        await node.RefusedAsync(Put, new V3.PutRequest { Key = EtcdNode.Bytes(new string('k', 65_537)) }, 3, "etcdserver: request is too large");
     }
 
     [Fact]
@@ -74,20 +74,20 @@ public sealed class KeyValueTests(EtcdNode node) : IClassFixture<EtcdNode>
     {
         var name = node.Name();
         var before = (await node.PutAsync(name, "x")).Header.Revision;
-        var reply = await node.Client.CallAsync<Pb.TxnResponse>(Txn, new Pb.TxnRequest
+        var reply = await node.Client.CallAsync<V3.TxnResponse>(Txn, new V3.TxnRequest
         {
             Success =
             {
-                Of(new Pb.RangeRequest { Key = EtcdNode.Bytes(name) }), Of(new Pb.PutRequest { Key = EtcdNode.Bytes(name + "a"), PrevKv = true }),
-                Of(new Pb.TxnRequest { Success = { Of(new Pb.DeleteRangeRequest { Key = EtcdNode.Bytes(name), PrevKv = true }) } }),
+                Of(new V3.RangeRequest { Key = EtcdNode.Bytes(name) }), Of(new V3.PutRequest { Key = EtcdNode.Bytes(name + "a"), PrevKv = true }),
+                Of(new V3.TxnRequest { Success = { Of(new V3.DeleteRangeRequest { Key = EtcdNode.Bytes(name), PrevKv = true }) } }),
             },
         });
         Assert.True(reply.Succeeded);
         Assert.Equal(before + 1, reply.Header.Revision);
-        Assert.Equal(new Pb.ResponseHeader { Revision = before }, reply.Responses[0].ResponseRange.Header);
-        Assert.Equal(new Pb.ResponseHeader { Revision = before + 1 }, reply.Responses[1].ResponsePut.Header);
+        Assert.Equal(new V3.ResponseHeader { Revision = before }, reply.Responses[0].ResponseRange.Header);
+        Assert.Equal(new V3.ResponseHeader { Revision = before + 1 }, reply.Responses[1].ResponsePut.Header);
         var nested = reply.Responses[2].ResponseTxn;
-        Assert.Equal(new Pb.ResponseHeader(), nested.Header);
+        Assert.Equal(new V3.ResponseHeader(), nested.Header);
         Assert.True(nested.Succeeded);
         Assert.Equal(1, nested.Responses[0].ResponseDeleteRange.Deleted);
         Assert.Equal("x", nested.Responses[0].ResponseDeleteRange.PrevKvs[0].Value.ToStringUtf8());
@@ -106,7 +106,7 @@ public sealed class KeyValueTests(EtcdNode node) : IClassFixture<EtcdNode>
     {
         var name = node.Name();
         await node.PutAsync(name, "x");
-        var compare = new Pb.Compare { Key = EtcdNode.Bytes(name), Result = result, Target = target, Version = number };
+        var compare = new V3.Compare { Key = EtcdNode.Bytes(name), Result = result, Target = target, Version = number };
         if (target == Target.Lease)
             compare.Lease = number;
         Assert.Equal(holds, (await CompareAsync(compare)).Succeeded);
@@ -120,7 +120,7 @@ public sealed class KeyValueTests(EtcdNode node) : IClassFixture<EtcdNode>
         Assert.False((await CompareAsync(new() { Key = EtcdNode.Bytes(name), Target = Target.Value, Result = Result.NotEqual, Value = EtcdNode.Bytes("x") })).Succeeded);
         await node.PutAsync(name + "a", "x");
         await node.PutAsync(name + "b", "y");
-        var all = new Pb.Compare { Key = EtcdNode.Bytes(name), RangeEnd = EtcdNode.End(name), Target = Target.Value, Result = Result.Less, Value = EtcdNode.Bytes("z") };
+        var all = new V3.Compare { Key = EtcdNode.Bytes(name), RangeEnd = EtcdNode.End(name), Target = Target.Value, Result = Result.Less, Value = EtcdNode.Bytes("z") };
         Assert.True((await CompareAsync(all)).Succeeded);
         all.Value = EtcdNode.Bytes("y");
         Assert.False((await CompareAsync(all)).Succeeded);
@@ -129,35 +129,35 @@ public sealed class KeyValueTests(EtcdNode node) : IClassFixture<EtcdNode>
     [Fact]
     public async Task Invalid_transactions_are_refused_with_etcds_errors()
     {
-        var put = Of(new Pb.PutRequest { Key = EtcdNode.Bytes("twice") });
-        await node.RefusedAsync(Txn, new Pb.TxnRequest { Success = { new Pb.RequestOp() } }, 3, "etcdserver: key not found");
-        await node.RefusedAsync(Txn, new Pb.TxnRequest { Compare = { new Pb.Compare() } }, 3, "etcdserver: key is not provided");
-        await node.RefusedAsync(Txn, new Pb.TxnRequest { Failure = { Of(new Pb.RangeRequest()) } }, 3, "etcdserver: key is not provided");
-        await node.RefusedAsync(Txn, new Pb.TxnRequest { Failure = { put, put } }, 3, "etcdserver: duplicate key given in txn request");
+        var put = Of(new V3.PutRequest { Key = EtcdNode.Bytes("twice") });
+        await node.RefusedAsync(Txn, new V3.TxnRequest { Success = { new V3.RequestOp() } }, 3, "etcdserver: key not found");
+        await node.RefusedAsync(Txn, new V3.TxnRequest { Compare = { new V3.Compare() } }, 3, "etcdserver: key is not provided");
+        await node.RefusedAsync(Txn, new V3.TxnRequest { Failure = { Of(new V3.RangeRequest()) } }, 3, "etcdserver: key is not provided");
+        await node.RefusedAsync(Txn, new V3.TxnRequest { Failure = { put, put } }, 3, "etcdserver: duplicate key given in txn request");
         await node.RefusedAsync(
-            Txn, new Pb.TxnRequest { Success = { Of(new Pb.DeleteRangeRequest { Key = EtcdNode.Bytes("t"), RangeEnd = EtcdNode.Bytes("u") }), put } }, 3,
+            Txn, new V3.TxnRequest { Success = { Of(new V3.DeleteRangeRequest { Key = EtcdNode.Bytes("t"), RangeEnd = EtcdNode.Bytes("u") }), put } }, 3,
             "etcdserver: duplicate key given in txn request");
-        var many = new Pb.TxnRequest();
+        var many = new V3.TxnRequest();
         for (var number = 0; number < 129; number++)
-            many.Success.Add(new Pb.RequestOp());
+            many.Success.Add(new V3.RequestOp());
         await node.RefusedAsync(Txn, many, 3, "etcdserver: too many operations in txn request");
-        var deep = new Pb.TxnRequest();
+        var deep = new V3.TxnRequest();
         for (var level = 0; level < 129; level++)
-            deep = new Pb.TxnRequest { Success = { Of(deep) } };
+            deep = new V3.TxnRequest { Success = { Of(deep) } };
         await node.RefusedAsync(Txn, deep, 3, "etcdserver: too many operations in txn request");
-        var nested = new Pb.TxnRequest { Success = { Of(new Pb.TxnRequest()) } };
+        var nested = new V3.TxnRequest { Success = { Of(new V3.TxnRequest()) } };
         for (var number = 0; number < 65; number++)
         {
-            nested.Failure.Add(Of(new Pb.RangeRequest { Key = EtcdNode.Bytes("a") }));
-            nested.Success[0].RequestTxn.Failure.Add(Of(new Pb.RangeRequest { Key = EtcdNode.Bytes("a") }));
+            nested.Failure.Add(Of(new V3.RangeRequest { Key = EtcdNode.Bytes("a") }));
+            nested.Success[0].RequestTxn.Failure.Add(Of(new V3.RangeRequest { Key = EtcdNode.Bytes("a") }));
         }
 
         await node.RefusedAsync(Txn, nested, 3, "etcdserver: too many operations in txn request");
 
         // The first error is reported.
-        foreach (var excessive in (Pb.TxnRequest[])[many, deep])
+        foreach (var excessive in (V3.TxnRequest[])[many, deep])
         {
-            var both = new Pb.TxnRequest { Success = { Of(new Pb.PutRequest()), Of(excessive) } };
+            var both = new V3.TxnRequest { Success = { Of(new V3.PutRequest()), Of(excessive) } };
             await node.RefusedAsync(Txn, both, 3, "etcdserver: key is not provided");
         }
     }
@@ -183,18 +183,18 @@ public sealed class KeyValueTests(EtcdNode node) : IClassFixture<EtcdNode>
     public async Task A_read_only_transaction_uses_no_revision()
     {
         var before = (await node.PutAsync(node.Name(), "x")).Header.Revision;
-        var reply = await node.Client.CallAsync<Pb.TxnResponse>(Txn, new Pb.TxnRequest { Success = { Of(new Pb.DeleteRangeRequest { Key = EtcdNode.Bytes("nothing") }) } });
+        var reply = await node.Client.CallAsync<V3.TxnResponse>(Txn, new V3.TxnRequest { Success = { Of(new V3.DeleteRangeRequest { Key = EtcdNode.Bytes("nothing") }) } });
         Assert.Equal(before, reply.Header.Revision);
         Assert.Equal(before, reply.Responses[0].ResponseDeleteRange.Header.Revision);
     }
 
-    private Task<Pb.TxnResponse> CompareAsync(Pb.Compare compare) => node.Client.CallAsync<Pb.TxnResponse>(Txn, new Pb.TxnRequest { Compare = { compare } });
+    private Task<V3.TxnResponse> CompareAsync(V3.Compare compare) => node.Client.CallAsync<V3.TxnResponse>(Txn, new V3.TxnRequest { Compare = { compare } });
 
-    private static Pb.RequestOp Of(Pb.RangeRequest range) => new() { RequestRange = range };
+    private static V3.RequestOp Of(V3.RangeRequest range) => new() { RequestRange = range };
 
-    private static Pb.RequestOp Of(Pb.PutRequest put) => new() { RequestPut = put };
+    private static V3.RequestOp Of(V3.PutRequest put) => new() { RequestPut = put };
 
-    private static Pb.RequestOp Of(Pb.DeleteRangeRequest delete) => new() { RequestDeleteRange = delete };
+    private static V3.RequestOp Of(V3.DeleteRangeRequest delete) => new() { RequestDeleteRange = delete };
 
-    private static Pb.RequestOp Of(Pb.TxnRequest transaction) => new() { RequestTxn = transaction };
+    private static V3.RequestOp Of(V3.TxnRequest transaction) => new() { RequestTxn = transaction };
 }

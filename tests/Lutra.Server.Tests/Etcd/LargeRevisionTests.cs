@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Lutra.Client;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Etcd;
 
@@ -22,16 +22,16 @@ public sealed class LargeRevisionTests(EtcdNode node) : IClassFixture<EtcdNode>
         var watch = await DeleteAsync();
         using var stream = await node.Client.OpenAsync("/etcdserverpb.Watch/Watch");
         await stream.SendAsync(RequestFor(watch, allowsFragments));
-        Assert.True((await stream.ReadAsync<Pb.WatchResponse>())!.Created);
+        Assert.True((await stream.ReadAsync<V3.WatchResponse>())!.Created);
 
-        List<Pb.WatchResponse> responses = [];
+        List<V3.WatchResponse> responses = [];
         while (responses is [] or [.., { Fragment: true }])
-            responses.Add((await stream.ReadAsync<Pb.WatchResponse>())!);
+            responses.Add((await stream.ReadAsync<V3.WatchResponse>())!);
 
         Assert.Equal(allowsFragments, responses.Count > 1);
         Assert.All(responses, response => Assert.Equal(watch.From.Value, response.Header.Revision));
         Assert.Equal(Names, responses.SelectMany(response => response.Events).Select(change => change.PrevKv.Key.ToStringUtf8()));
-        Assert.Equal("after", (await stream.ReadAsync<Pb.WatchResponse>())!.Events.Single().Kv.Value.ToStringUtf8());
+        Assert.Equal("after", (await stream.ReadAsync<V3.WatchResponse>())!.Events.Single().Kv.Value.ToStringUtf8());
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class LargeRevisionTests(EtcdNode node) : IClassFixture<EtcdNode>
         Assert.Equal(Names, batches.SelectMany(batch => batch.Events).Select(change => Encoding.UTF8.GetString(change.Previous!.Key.Span)));
     }
 
-    private Pb.WatchRequest RequestFor(WatchOperation watch, bool allowsFragments) => new()
+    private V3.WatchRequest RequestFor(WatchOperation watch, bool allowsFragments) => new()
     {
         CreateRequest = new() { Key = EtcdNode.Bytes(prefix), RangeEnd = EtcdNode.End(prefix), StartRevision = watch.From.Value, PrevKv = true, Fragment = allowsFragments },
     };

@@ -1,4 +1,4 @@
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Etcd;
 
@@ -20,14 +20,14 @@ public sealed class LockTests(EtcdNode node) : IClassFixture<EtcdNode>
         var last = LockAsync(third);
         await WaitersAsync(3);
         Assert.False(second.IsCompleted);
-        await node.Client.CallAsync<Pb.UnlockResponse>("/v3lockpb.Lock/Unlock", new Pb.UnlockRequest { Key = held.Key });
+        await node.Client.CallAsync<V3.UnlockResponse>("/v3lockpb.Lock/Unlock", new V3.UnlockRequest { Key = held.Key });
         await second;
         Assert.False(last.IsCompleted);
         await node.Node.RevokeLeaseAsync(other);
         await last;
 
-        Task<Pb.LockResponse> LockAsync(long lease) =>
-            node.Client.CallAsync<Pb.LockResponse>("/v3lockpb.Lock/Lock", new Pb.LockRequest { Name = name, Lease = lease });
+        Task<V3.LockResponse> LockAsync(long lease) =>
+            node.Client.CallAsync<V3.LockResponse>("/v3lockpb.Lock/Lock", new V3.LockRequest { Name = name, Lease = lease });
 
         async Task WaitersAsync(int count)
         {
@@ -40,41 +40,41 @@ public sealed class LockTests(EtcdNode node) : IClassFixture<EtcdNode>
     public async Task A_waiter_whose_lease_expires_gets_an_error()
     {
         var name = EtcdNode.Bytes(node.Name());
-        await node.Client.CallAsync<Pb.LockResponse>("/v3lockpb.Lock/Lock", new Pb.LockRequest { Name = name });
+        await node.Client.CallAsync<V3.LockResponse>("/v3lockpb.Lock/Lock", new V3.LockRequest { Name = name });
         var lease = await GrantAsync();
         var holder = await node.Node.RangeAsync(new RangeOperation(KeyRange.Prefix(name.Memory)));
-        var waiting = node.Client.TryAsync("/v3lockpb.Lock/Lock", new Pb.LockRequest { Name = name, Lease = lease });
+        var waiting = node.Client.TryAsync("/v3lockpb.Lock/Lock", new V3.LockRequest { Name = name, Lease = lease });
         await Poll.UntilAsync(async () =>
             (await node.Node.RangeAsync(new RangeOperation(KeyRange.Prefix(name.Memory), CountOnly: true))).Count >= 2);
         await node.Node.RevokeLeaseAsync(lease);
         await node.DeleteAsync(System.Text.Encoding.UTF8.GetString(holder.KeyValues[0].Key.Span));
         Assert.Equal((2, "mutex: session is expired"), ((await waiting).Status, (await waiting).Message));
-        await node.RefusedAsync("/v3lockpb.Lock/Lock", new Pb.LockRequest { Name = name, Lease = 12345 }, 5, "etcdserver: requested lease not found");
+        await node.RefusedAsync("/v3lockpb.Lock/Lock", new V3.LockRequest { Name = name, Lease = 12345 }, 5, "etcdserver: requested lease not found");
     }
 
     [Fact]
     public async Task An_elected_leader_proclaims_is_observed_and_resigns()
     {
         var name = EtcdNode.Bytes(node.Name());
-        await node.RefusedAsync(Election + "Leader", new Pb.LeaderRequest { Name = name }, 2, "election: no leader");
+        await node.RefusedAsync(Election + "Leader", new V3.LeaderRequest { Name = name }, 2, "election: no leader");
         var first = await CampaignAsync("one");
-        using var observer = await node.Client.OpenAsync(Election + "Observe", new Pb.LeaderRequest { Name = name });
-        Assert.Equal("one", (await observer.ReadAsync<Pb.LeaderResponse>())!.Kv.Value.ToStringUtf8());
+        using var observer = await node.Client.OpenAsync(Election + "Observe", new V3.LeaderRequest { Name = name });
+        Assert.Equal("one", (await observer.ReadAsync<V3.LeaderResponse>())!.Kv.Value.ToStringUtf8());
         var second = CampaignAsync("two");
-        await node.Client.CallAsync<Pb.ProclaimResponse>(Election + "Proclaim", new Pb.ProclaimRequest { Leader = first.Leader, Value = EtcdNode.Bytes("one more") });
-        Assert.Equal("one more", (await observer.ReadAsync<Pb.LeaderResponse>())!.Kv.Value.ToStringUtf8());
-        Assert.Equal("one more", (await node.Client.CallAsync<Pb.LeaderResponse>(Election + "Leader", new Pb.LeaderRequest { Name = name })).Kv.Value.ToStringUtf8());
+        await node.Client.CallAsync<V3.ProclaimResponse>(Election + "Proclaim", new V3.ProclaimRequest { Leader = first.Leader, Value = EtcdNode.Bytes("one more") });
+        Assert.Equal("one more", (await observer.ReadAsync<V3.LeaderResponse>())!.Kv.Value.ToStringUtf8());
+        Assert.Equal("one more", (await node.Client.CallAsync<V3.LeaderResponse>(Election + "Leader", new V3.LeaderRequest { Name = name })).Kv.Value.ToStringUtf8());
         Assert.False(second.IsCompleted);
-        await node.Client.CallAsync<Pb.ResignResponse>(Election + "Resign", new Pb.ResignRequest { Leader = first.Leader });
+        await node.Client.CallAsync<V3.ResignResponse>(Election + "Resign", new V3.ResignRequest { Leader = first.Leader });
         await second;
-        Assert.Equal("two", (await observer.ReadAsync<Pb.LeaderResponse>())!.Kv.Value.ToStringUtf8());
-        await node.RefusedAsync(Election + "Proclaim", new Pb.ProclaimRequest { Leader = first.Leader }, 2, "election: not leader");
-        await node.Client.CallAsync<Pb.ResignResponse>(Election + "Resign", new Pb.ResignRequest { Leader = first.Leader });
-        await node.RefusedAsync(Election + "Proclaim", new Pb.ProclaimRequest(), 2, "\"leader\" field must be provided");
-        await node.RefusedAsync(Election + "Resign", new Pb.ResignRequest(), 2, "\"leader\" field must be provided");
+        Assert.Equal("two", (await observer.ReadAsync<V3.LeaderResponse>())!.Kv.Value.ToStringUtf8());
+        await node.RefusedAsync(Election + "Proclaim", new V3.ProclaimRequest { Leader = first.Leader }, 2, "election: not leader");
+        await node.Client.CallAsync<V3.ResignResponse>(Election + "Resign", new V3.ResignRequest { Leader = first.Leader });
+        await node.RefusedAsync(Election + "Proclaim", new V3.ProclaimRequest(), 2, "\"leader\" field must be provided");
+        await node.RefusedAsync(Election + "Resign", new V3.ResignRequest(), 2, "\"leader\" field must be provided");
 
-        async Task<Pb.CampaignResponse> CampaignAsync(string value) => await node.Client.CallAsync<Pb.CampaignResponse>(
-            Election + "Campaign", new Pb.CampaignRequest { Name = name, Lease = await GrantAsync(), Value = EtcdNode.Bytes(value) });
+        async Task<V3.CampaignResponse> CampaignAsync(string value) => await node.Client.CallAsync<V3.CampaignResponse>(
+            Election + "Campaign", new V3.CampaignRequest { Name = name, Lease = await GrantAsync(), Value = EtcdNode.Bytes(value) });
     }
 
     private async Task<long> GrantAsync() => (await node.Node.GrantLeaseAsync(60)).Lease;

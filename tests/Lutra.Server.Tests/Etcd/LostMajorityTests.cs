@@ -1,6 +1,6 @@
 using Google.Protobuf;
 using Lutra.Server.Tests.Support;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Etcd;
 
@@ -39,12 +39,12 @@ public sealed class LostMajorityTests : IAsyncLifetime
         using var client = new GrpcClient(remaining.Address);
         using var renewals = await client.OpenAsync("/etcdserverpb.Lease/LeaseKeepAlive", ("hasleader", "true"));
         using var watches = await client.OpenAsync("/etcdserverpb.Watch/Watch", ("hasleader", "true"));
-        var observed = client.TryAsync("/v3electionpb.Election/Observe", new Pb.LeaderRequest { Name = Key }, ("hasleader", "true"));
+        var observed = client.TryAsync("/v3electionpb.Election/Observe", new V3.LeaderRequest { Name = Key }, ("hasleader", "true"));
         await lost.Node.StopAsync();
-        await Record.ExceptionAsync(() => renewals.SendAsync(new Pb.LeaseKeepAliveRequest { ID = 1 }));
+        await Record.ExceptionAsync(() => renewals.SendAsync(new V3.LeaseKeepAliveRequest { ID = 1 }));
 
-        Assert.Null(await renewals.ReadAsync<Pb.LeaseKeepAliveResponse>());
-        Assert.Null(await watches.ReadAsync<Pb.WatchResponse>());
+        Assert.Null(await renewals.ReadAsync<V3.LeaseKeepAliveResponse>());
+        Assert.Null(await watches.ReadAsync<V3.WatchResponse>());
         GrpcEnd[] ends = [renewals.End, watches.End, await observed];
         Assert.All(ends, end => Assert.Equal((14, "etcdserver: no leader"), (end.Status, end.Message)));
     }
@@ -88,7 +88,7 @@ public sealed class LostMajorityTests : IAsyncLifetime
         await Poll.UntilAsync(() => remaining.Node.Standing is not null);
 
         using var client = new GrpcClient(remaining.Address);
-        var end = await client.TryAsync("/etcdserverpb.Watch/Watch", new Pb.WatchRequest(), ("hasleader", "true"));
+        var end = await client.TryAsync("/etcdserverpb.Watch/Watch", new V3.WatchRequest(), ("hasleader", "true"));
         Assert.Equal((14, "This node has had no leader since it started."), (end.Status, end.Message));
     }
 
@@ -97,18 +97,18 @@ public sealed class LostMajorityTests : IAsyncLifetime
     {
         using var client = new GrpcClient(remaining.Address);
         await lost.Node.StopAsync();
-        var local = new Pb.RequestOp { RequestRange = new() { Key = Key, Serializable = true } };
-        var compare = new Pb.Compare { Key = Key, Version = 0 };
-        var answer = await client.CallAsync<Pb.TxnResponse>(
-            Txn, new Pb.TxnRequest { Compare = { compare }, Success = { local }, Failure = { local } });
+        var local = new V3.RequestOp { RequestRange = new() { Key = Key, Serializable = true } };
+        var compare = new V3.Compare { Key = Key, Version = 0 };
+        var answer = await client.CallAsync<V3.TxnResponse>(
+            Txn, new V3.TxnRequest { Compare = { compare }, Success = { local }, Failure = { local } });
         Assert.True(answer.Succeeded);
         Assert.NotNull(Assert.Single(answer.Responses).ResponseRange);
 
-        Pb.TxnRequest[] linearizable =
+        V3.TxnRequest[] linearizable =
         [
             new() { Compare = { compare } },
-            new() { Success = { local }, Failure = { new Pb.RequestOp { RequestRange = new() { Key = Key } } } },
-            new() { Success = { new Pb.RequestOp { RequestTxn = new() { Success = { local } } } } },
+            new() { Success = { local }, Failure = { new V3.RequestOp { RequestRange = new() { Key = Key } } } },
+            new() { Success = { new V3.RequestOp { RequestTxn = new() { Success = { local } } } } },
         ];
         var ends = await Task.WhenAll(linearizable.Select(request => client.TryAsync(Txn, request, ("grpc-timeout", "500m"))));
         Assert.All(ends, end => Assert.NotEqual(0, end.Status));

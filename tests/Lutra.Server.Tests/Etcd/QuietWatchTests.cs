@@ -3,7 +3,7 @@ using Lutra.Node.Model.Options;
 using Lutra.Node.Replica.Repair;
 using Lutra.Node.Watches;
 using Lutra.Protocol.Http;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Etcd;
 
@@ -36,24 +36,24 @@ public sealed class QuietWatchTests : IAsyncLifetime
         await CreateAsync(stream, new() { Key = EtcdNode.Bytes("busy"), WatchId = 1 });
         await CreateAsync(stream, new() { Key = EtcdNode.Bytes("quiet"), WatchId = 2 });
         var revision = (await node.PutAsync("busy", "")).Revision;
-        Assert.Single((await stream.ReadAsync<Pb.WatchResponse>())!.Events);
+        Assert.Single((await stream.ReadAsync<V3.WatchResponse>())!.Events);
         if (compacts)
             await node.CompactAsync(revision);
 
         // The response shows that the write has been dispatched to both watches.
         await Poll.UntilAsync(async () => (await node.ReportAsync(Timeout)).State!.WatchesBehind == 0);
-        await stream.SendAsync(new Pb.WatchRequest { ProgressRequest = new() });
+        await stream.SendAsync(new V3.WatchRequest { ProgressRequest = new() });
         stream.CloseSending();
-        await stream.ReadAsync<Pb.WatchResponse>();
+        await stream.ReadAsync<V3.WatchResponse>();
 
         await server.StopAsync();
         if (compacts)
         {
-            var last = (await stream.ReadAsync<Pb.WatchResponse>())!;
+            var last = (await stream.ReadAsync<V3.WatchResponse>())!;
             Assert.Equal((2, revision.Value, 0), (last.WatchId, last.Header.Revision, last.Events.Count));
         }
 
-        Assert.Null(await stream.ReadAsync<Pb.WatchResponse>());
+        Assert.Null(await stream.ReadAsync<V3.WatchResponse>());
         Assert.Equal("etcdserver: server stopped", stream.End.Message);
     }
 
@@ -91,7 +91,7 @@ public sealed class QuietWatchTests : IAsyncLifetime
             var compacted = await WriteAndCompactAsync();
             await embedded.MoveNextAsync();
             Assert.Equal(new WatchBatch(compacted, []), embedded.Current);
-            await Poll.UntilAsync(async () => (await stream.ReadAsync<Pb.WatchResponse>())!.Header.Revision == compacted.Value);
+            await Poll.UntilAsync(async () => (await stream.ReadAsync<V3.WatchResponse>())!.Header.Revision == compacted.Value);
         }
     }
 
@@ -115,10 +115,10 @@ public sealed class QuietWatchTests : IAsyncLifetime
         Assert.Single(watch.Current.Events);
     }
 
-    private static async Task CreateAsync(GrpcStream stream, Pb.WatchCreateRequest request)
+    private static async Task CreateAsync(GrpcStream stream, V3.WatchCreateRequest request)
     {
-        await stream.SendAsync(new Pb.WatchRequest { CreateRequest = request });
-        Assert.True((await stream.ReadAsync<Pb.WatchResponse>())!.Created);
+        await stream.SendAsync(new V3.WatchRequest { CreateRequest = request });
+        Assert.True((await stream.ReadAsync<V3.WatchResponse>())!.Created);
     }
 
     private static Uri UrlOf(LutraServer server) => new($"http://127.0.0.1:{server.Address.Port}");

@@ -1,4 +1,4 @@
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Etcd;
 
@@ -16,14 +16,14 @@ public sealed class RangeStreamTests(EtcdNode node) : IClassFixture<EtcdNode>
         var name = node.Name();
         for (var batch = 0; batch < 24; batch++)
         {
-            var puts = new Pb.TxnRequest();
-            puts.Success.AddRange(Enumerable.Range(0, 125).Select(number => new Pb.RequestOp { RequestPut = new() { Key = EtcdNode.Bytes($"{name}{(batch * 125) + number:d5}") } }));
-            await node.Client.CallAsync<Pb.TxnResponse>("/etcdserverpb.KV/Txn", puts);
+            var puts = new V3.TxnRequest();
+            puts.Success.AddRange(Enumerable.Range(0, 125).Select(number => new V3.RequestOp { RequestPut = new() { Key = EtcdNode.Bytes($"{name}{(batch * 125) + number:d5}") } }));
+            await node.Client.CallAsync<V3.TxnResponse>("/etcdserverpb.KV/Txn", puts);
         }
 
-        var request = new Pb.RangeRequest { Key = EtcdNode.Bytes(name), RangeEnd = EtcdNode.End(name), Limit = limit };
+        var request = new V3.RangeRequest { Key = EtcdNode.Bytes(name), RangeEnd = EtcdNode.End(name), Limit = limit };
         var end = await node.Client.TryAsync(Path, request);
-        var pieces = end.Replies.Select(bytes => Pb.RangeStreamResponse.Parser.ParseFrom(bytes).RangeResponse).ToArray();
+        var pieces = end.Replies.Select(bytes => V3.RangeStreamResponse.Parser.ParseFrom(bytes).RangeResponse).ToArray();
         var whole = await node.RangeAsync(request);
         Assert.Equal(whole.Kvs, pieces.SelectMany(piece => piece.Kvs));
         Assert.Equal((whole.Count, whole.More, whole.Header), (pieces[^1].Count, pieces[^1].More, pieces[^1].Header));
@@ -41,8 +41,8 @@ public sealed class RangeStreamTests(EtcdNode node) : IClassFixture<EtcdNode>
         var name = node.Name();
         var value = new byte[1024 * 1024];
         for (var number = 0; number < 66; number++)
-            await node.Client.CallAsync<Pb.PutResponse>("/etcdserverpb.KV/Put", new Pb.PutRequest { Key = EtcdNode.Bytes($"{name}{number:d3}"), Value = Google.Protobuf.ByteString.CopyFrom(value) });
-        var whole = await node.RangeAsync(new Pb.RangeRequest { Key = EtcdNode.Bytes(name), RangeEnd = EtcdNode.End(name), Limit = 65 });
+            await node.Client.CallAsync<V3.PutResponse>("/etcdserverpb.KV/Put", new V3.PutRequest { Key = EtcdNode.Bytes($"{name}{number:d3}"), Value = Google.Protobuf.ByteString.CopyFrom(value) });
+        var whole = await node.RangeAsync(new V3.RangeRequest { Key = EtcdNode.Bytes(name), RangeEnd = EtcdNode.End(name), Limit = 65 });
         Assert.Equal((65, 66, true), (whole.Kvs.Count, whole.Count, whole.More));
         Assert.All(whole.Kvs, found => Assert.Equal(value.Length, found.Value.Length));
     }
@@ -55,7 +55,7 @@ public sealed class RangeStreamTests(EtcdNode node) : IClassFixture<EtcdNode>
         string[] values = [.. Enumerable.Range(0, 100).Select(number => new string((char)('a' + (number % 26)), 60_000 + number))];
         foreach (var (number, value) in values.Index())
             await node.PutAsync($"{name}{number:d3}", value);
-        var whole = await node.RangeAsync(new Pb.RangeRequest { Key = EtcdNode.Bytes(name), RangeEnd = EtcdNode.End(name) });
+        var whole = await node.RangeAsync(new V3.RangeRequest { Key = EtcdNode.Bytes(name), RangeEnd = EtcdNode.End(name) });
         Assert.Equal(values, whole.Kvs.Select(found => found.Value.ToStringUtf8()));
     }
 
@@ -64,9 +64,9 @@ public sealed class RangeStreamTests(EtcdNode node) : IClassFixture<EtcdNode>
     {
         var name = node.Name();
         await node.PutAsync(name, "x");
-        var descending = new Pb.RangeRequest { Key = EtcdNode.Bytes(name), SortOrder = Pb.RangeRequest.Types.SortOrder.Descend };
+        var descending = new V3.RangeRequest { Key = EtcdNode.Bytes(name), SortOrder = V3.RangeRequest.Types.SortOrder.Descend };
         Assert.Equal(12, (await node.Client.TryAsync(Path, descending)).Status);
-        var counted = await node.Client.CallAsync<Pb.RangeStreamResponse>(Path, new Pb.RangeRequest { Key = EtcdNode.Bytes(name), CountOnly = true });
+        var counted = await node.Client.CallAsync<V3.RangeStreamResponse>(Path, new V3.RangeRequest { Key = EtcdNode.Bytes(name), CountOnly = true });
         Assert.Equal((1, 0), (counted.RangeResponse.Count, counted.RangeResponse.Kvs.Count));
     }
 
@@ -75,7 +75,7 @@ public sealed class RangeStreamTests(EtcdNode node) : IClassFixture<EtcdNode>
     {
         var name = node.Name();
         await node.PutAsync(name, "x");
-        await node.RefusedAsync(Path, new Pb.RangeRequest { Key = EtcdNode.Bytes(name), Revision = 1_000_000 }, 11, "etcdserver: mvcc: required revision is a future revision");
-        await node.RefusedAsync(Path, new Pb.RangeRequest(), 3, "etcdserver: key is not provided");
+        await node.RefusedAsync(Path, new V3.RangeRequest { Key = EtcdNode.Bytes(name), Revision = 1_000_000 }, 11, "etcdserver: mvcc: required revision is a future revision");
+        await node.RefusedAsync(Path, new V3.RangeRequest(), 3, "etcdserver: key is not provided");
     }
 }

@@ -4,7 +4,7 @@ using Lutra.Server.Calls.Auth;
 using Lutra.Server.Etcd;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Watches;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Etcd;
 
@@ -25,7 +25,7 @@ public sealed class WatchFloodTests(EtcdNode node) : IClassFixture<EtcdNode>
     /// <summary>Sends this many requests that are refused, and then disconnects.</summary>
     private sealed class Flood(int left) : MessageReader
     {
-        private readonly byte[] request = new Pb.WatchRequest { CreateRequest = new Pb.WatchCreateRequest { StartRevision = -1 } }.ToByteArray();
+        private readonly byte[] request = new V3.WatchRequest { CreateRequest = new V3.WatchCreateRequest { StartRevision = -1 } }.ToByteArray();
 
         public override ValueTask<bool> ReadAsync(CancellationToken cancellationToken)
         {

@@ -1,6 +1,6 @@
 using Google.Protobuf;
 using Filter = Lutra.Protocol.Etcd.WatchCreateRequest.Types.FilterType;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Etcd;
 
@@ -21,8 +21,8 @@ public sealed class WatchTests(EtcdNode node) : IClassFixture<EtcdNode>
         var told = await NextAsync(stream);
         Assert.Equal((before + 1, "1"), (told.Header.Revision, told.Events.Single().Kv.Value.ToStringUtf8()));
         Assert.Null(told.Events[0].PrevKv);
-        await stream.SendAsync(new Pb.WatchRequest { CancelRequest = new() { WatchId = 77 } });
-        await stream.SendAsync(new Pb.WatchRequest { CancelRequest = new() { WatchId = 0 } });
+        await stream.SendAsync(new V3.WatchRequest { CancelRequest = new() { WatchId = 77 } });
+        await stream.SendAsync(new V3.WatchRequest { CancelRequest = new() { WatchId = 0 } });
         var canceled = await NextAsync(stream);
         Assert.Equal((0, true, "", 0), (canceled.WatchId, canceled.Canceled, canceled.CancelReason, canceled.CompactRevision));
         Assert.True(canceled.Header.Revision >= before + 1);
@@ -37,8 +37,8 @@ public sealed class WatchTests(EtcdNode node) : IClassFixture<EtcdNode>
         await CreateAsync(stream, new() { Key = EtcdNode.Bytes(name), PrevKv = true });
         var revision = (await node.DeleteAsync(name)).Header.Revision;
         var change = (await NextAsync(stream)).Events.Single();
-        Assert.Equal(Pb.Event.Types.EventType.Delete, change.Type);
-        Assert.Equal(new Pb.KeyValue { Key = EtcdNode.Bytes(name), ModRevision = revision }, change.Kv);
+        Assert.Equal(V3.Event.Types.EventType.Delete, change.Type);
+        Assert.Equal(new V3.KeyValue { Key = EtcdNode.Bytes(name), ModRevision = revision }, change.Kv);
         Assert.Equal("0", change.PrevKv.Value.ToStringUtf8());
     }
 
@@ -51,7 +51,7 @@ public sealed class WatchTests(EtcdNode node) : IClassFixture<EtcdNode>
         Assert.Equal(1, (await CreateAsync(stream, new() { Key = EtcdNode.Bytes(name), WatchId = 1 })).WatchId);
         Assert.Equal(2, (await CreateAsync(stream, new() { Key = EtcdNode.Bytes(name) })).WatchId);
         AssertRefused(await CreateAsync(stream, new() { Key = EtcdNode.Bytes(name), WatchId = 1 }), "mvcc: duplicate watch ID provided on the WatchStream");
-        await stream.SendAsync(new Pb.WatchRequest { CancelRequest = new() { WatchId = 1 } });
+        await stream.SendAsync(new V3.WatchRequest { CancelRequest = new() { WatchId = 1 } });
         Assert.True((await NextAsync(stream)).Canceled);
         Assert.Equal(1, (await CreateAsync(stream, new() { Key = EtcdNode.Bytes(name), WatchId = 1 })).WatchId);
     }
@@ -73,9 +73,9 @@ public sealed class WatchTests(EtcdNode node) : IClassFixture<EtcdNode>
         await node.DeleteAsync(name);
         using var stream = await node.Client.OpenAsync(Watch);
         await CreateAsync(stream, new() { Key = EtcdNode.Bytes(name), StartRevision = first, Filters = { Filter.Noput } });
-        Assert.Equal(Pb.Event.Types.EventType.Delete, (await NextAsync(stream)).Events.Single().Type);
+        Assert.Equal(V3.Event.Types.EventType.Delete, (await NextAsync(stream)).Events.Single().Type);
         await CreateAsync(stream, new() { Key = EtcdNode.Bytes(name), StartRevision = first, Filters = { Filter.Nodelete } });
-        Assert.Equal(Pb.Event.Types.EventType.Put, (await NextAsync(stream)).Events.Single().Type);
+        Assert.Equal(V3.Event.Types.EventType.Put, (await NextAsync(stream)).Events.Single().Type);
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class WatchTests(EtcdNode node) : IClassFixture<EtcdNode>
         var name = node.Name();
         var first = (await node.PutAsync(name, "0")).Header.Revision;
         await node.PutAsync(name, "1");
-        await node.Client.CallAsync<Pb.CompactionResponse>("/etcdserverpb.KV/Compact", new Pb.CompactionRequest { Revision = first + 1 });
+        await node.Client.CallAsync<V3.CompactionResponse>("/etcdserverpb.KV/Compact", new V3.CompactionRequest { Revision = first + 1 });
         using var stream = await node.Client.OpenAsync(Watch);
         var created = await CreateAsync(stream, new() { Key = EtcdNode.Bytes(name), StartRevision = first });
         Assert.Equal((true, false), (created.Created, created.Canceled));
@@ -106,7 +106,7 @@ public sealed class WatchTests(EtcdNode node) : IClassFixture<EtcdNode>
         var seen = 0;
         while (true)
         {
-            await stream.SendAsync(new Pb.WatchRequest { ProgressRequest = new() });
+            await stream.SendAsync(new V3.WatchRequest { ProgressRequest = new() });
             var response = await NextAsync(stream);
             seen += response.Events.Count;
             if (response.WatchId != -1)
@@ -126,9 +126,9 @@ public sealed class WatchTests(EtcdNode node) : IClassFixture<EtcdNode>
         var name = node.Name();
         var now = (await node.PutAsync(name, "0")).Header.Revision;
         using var stream = await node.Client.OpenAsync(Watch);
-        await stream.SendAsync(new Pb.WatchRequest { ProgressRequest = new() });
+        await stream.SendAsync(new V3.WatchRequest { ProgressRequest = new() });
         await CreateAsync(stream, new() { Key = EtcdNode.Bytes(name), StartRevision = now + 2 });
-        await stream.SendAsync(new Pb.WatchRequest { ProgressRequest = new() });
+        await stream.SendAsync(new V3.WatchRequest { ProgressRequest = new() });
 
         // After the next put progress would be correct, so the request must not arrive later. Requests are handled in order.
         await CreateAsync(stream, new() { Key = EtcdNode.Bytes(node.Name()), StartRevision = now + 100 });
@@ -181,7 +181,7 @@ public sealed class WatchTests(EtcdNode node) : IClassFixture<EtcdNode>
         using var stream = await node.Client.OpenAsync(Watch);
         await CreateAsync(stream, new() { Key = EtcdNode.Bytes(name), ProgressNotify = true });
         var other = (await node.PutAsync(node.Name(), "x")).Header.Revision;
-        Pb.WatchResponse told;
+        V3.WatchResponse told;
         do
         {
             told = await NextAsync(stream);
@@ -214,11 +214,11 @@ public sealed class WatchTests(EtcdNode node) : IClassFixture<EtcdNode>
         var name = node.Name();
         var value = ByteString.CopyFrom(new byte[700_000]);
         for (var number = 0; number < 4; number++)
-            await node.Client.CallAsync<Pb.PutResponse>("/etcdserverpb.KV/Put", new Pb.PutRequest { Key = EtcdNode.Bytes($"{name}{number}"), Value = value });
-        var all = new Pb.DeleteRangeRequest { Key = EtcdNode.Bytes(name), RangeEnd = EtcdNode.End(name) };
-        var deletion = (await node.Client.CallAsync<Pb.DeleteRangeResponse>("/etcdserverpb.KV/DeleteRange", all)).Header.Revision;
+            await node.Client.CallAsync<V3.PutResponse>("/etcdserverpb.KV/Put", new V3.PutRequest { Key = EtcdNode.Bytes($"{name}{number}"), Value = value });
+        var all = new V3.DeleteRangeRequest { Key = EtcdNode.Bytes(name), RangeEnd = EtcdNode.End(name) };
+        var deletion = (await node.Client.CallAsync<V3.DeleteRangeResponse>("/etcdserverpb.KV/DeleteRange", all)).Header.Revision;
         using var stream = await node.Client.OpenAsync(Watch);
-        var watch = new Pb.WatchCreateRequest { Key = all.Key, RangeEnd = all.RangeEnd, StartRevision = deletion, PrevKv = true };
+        var watch = new V3.WatchCreateRequest { Key = all.Key, RangeEnd = all.RangeEnd, StartRevision = deletion, PrevKv = true };
         await CreateAsync(stream, watch);
         var whole = await NextAsync(stream);
         Assert.Equal((4, false), (whole.Events.Count, whole.Fragment));
@@ -265,7 +265,7 @@ public sealed class WatchTests(EtcdNode node) : IClassFixture<EtcdNode>
     {
         using var stream = await node.Client.OpenAsync(Watch);
         await stream.SendBytesAsync(GrpcClient.Frame([255, 255, 255]));
-        Assert.Null(await stream.ReadAsync<Pb.WatchResponse>());
+        Assert.Null(await stream.ReadAsync<V3.WatchResponse>());
         Assert.Equal(13, stream.End.Status);
     }
 
@@ -294,20 +294,20 @@ public sealed class WatchTests(EtcdNode node) : IClassFixture<EtcdNode>
         await putting;
     }
 
-    private static async Task<Pb.WatchResponse> CreateAsync(GrpcStream stream, Pb.WatchCreateRequest request)
+    private static async Task<V3.WatchResponse> CreateAsync(GrpcStream stream, V3.WatchCreateRequest request)
     {
-        await stream.SendAsync(new Pb.WatchRequest { CreateRequest = request });
+        await stream.SendAsync(new V3.WatchRequest { CreateRequest = request });
         var created = await NextAsync(stream);
         Assert.True(created.Created);
         return created;
     }
 
-    private static async Task<Pb.WatchResponse> NextAsync(GrpcStream stream)
+    private static async Task<V3.WatchResponse> NextAsync(GrpcStream stream)
     {
-        var response = await stream.ReadAsync<Pb.WatchResponse>();
+        var response = await stream.ReadAsync<V3.WatchResponse>();
         return response ?? throw new EndOfStreamException($"The stream ended: {stream.End}");
     }
 
-    private static void AssertRefused(Pb.WatchResponse response, string reason) =>
+    private static void AssertRefused(V3.WatchResponse response, string reason) =>
         Assert.Equal((-1, true, true, reason), (response.WatchId, response.Created, response.Canceled, response.CancelReason));
 }

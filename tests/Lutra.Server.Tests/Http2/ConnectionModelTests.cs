@@ -3,7 +3,7 @@ using Lutra.Node.Admission;
 using Lutra.Server.Tests.Etcd;
 using Lutra.Server.Transport.Http2;
 using static Lutra.Server.Tests.Http2.Frames;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Http2;
 
@@ -101,7 +101,7 @@ public sealed class ConnectionModelTests : IAsyncLifetime
     public async Task Unread_responses_wait_for_memory_and_hold_up_no_small_call()
     {
         client.SetInitialWindow(100);
-        var read = new Pb.TxnRequest { Success = { new Pb.RequestOp { RequestRange = new() { Key = EtcdNode.Bytes("large") } } } };
+        var read = new V3.TxnRequest { Success = { new V3.RequestOp { RequestRange = new() { Key = EtcdNode.Bytes("large") } } } };
         for (var count = 0; count < 300; count++)
             client.Open(Call("KV/Txn"), Message(read));
         await client.RunUntilAsync(() => Accounts.Responses.Throttled.Value > 200);
@@ -198,17 +198,17 @@ public sealed class ConnectionModelTests : IAsyncLifetime
     private static byte[] Message(IMessage message) => GrpcClient.Frame(message.ToByteArray());
 
     private ModelClient.Exchange Put(int valueBytes, string key = "k", params (string, string)[] fields) =>
-        client.Open([.. Call("KV/Put"), .. fields], Message(new Pb.PutRequest { Key = EtcdNode.Bytes(key), Value = ByteString.CopyFrom(new byte[valueBytes]) }));
+        client.Open([.. Call("KV/Put"), .. fields], Message(new V3.PutRequest { Key = EtcdNode.Bytes(key), Value = ByteString.CopyFrom(new byte[valueBytes]) }));
 
     private (ModelClient.Exchange, string, int) OpenAny(Random random) => random.Next(20) switch
     {
         < 8 => (Put(random.GetItems([10, 3000, 16_380, 70_000], 1)[0]), "0", 0),
-        < 11 => (client.Open(Call("KV/Range"), Message(new Pb.RangeRequest { Key = EtcdNode.Bytes("large") })), "0", LargeBytes),
+        < 11 => (client.Open(Call("KV/Range"), Message(new V3.RangeRequest { Key = EtcdNode.Bytes("large") })), "0", LargeBytes),
         < 13 => (client.Open(Request("GET", "/key/large"), []), "200", LargeBytes),
         < 16 => (client.Open([.. Request("PUT", "/key/k"), ("content-length", "40000")], new byte[40_000]), "200", 0),
         16 => (client.Open(Request("PUT", "/nowhere"), new byte[40_000]), "404", 100),
         17 => (Put(10, "malformed", random.GetItems([("X-Upper", "1"), ("content-length", "999"), (":path", "/")], 1)), "ProtocolError", 0),
-        _ => (client.Open(Call("Watch/Watch"), Message(new Pb.WatchRequest { CreateRequest = new() { Key = EtcdNode.Bytes("k") } })), "cancelled", 0),
+        _ => (client.Open(Call("Watch/Watch"), Message(new V3.WatchRequest { CreateRequest = new() { Key = EtcdNode.Bytes("k") } })), "cancelled", 0),
     };
 
     private async Task FinishAsync()

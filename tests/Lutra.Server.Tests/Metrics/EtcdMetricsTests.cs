@@ -2,7 +2,7 @@ using System.Text;
 using Google.Protobuf;
 using Lutra.Server.Tests.Etcd;
 using Lutra.Server.Tests.Support;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Metrics;
 
@@ -16,10 +16,10 @@ public sealed class EtcdMetricsTests(EtcdNode node) : IClassFixture<EtcdNode>
         const string watching = "grpc_method=\"Watch\",grpc_service=\"etcdserverpb.Watch\",grpc_type=\"bidi_stream\"}";
         var before = await ScrapeAsync();
         await node.PutAsync(node.Name(), "value");
-        await node.RefusedAsync("/etcdserverpb.KV/Put", new Pb.PutRequest(), 3, "etcdserver: key is not provided");
+        await node.RefusedAsync("/etcdserverpb.KV/Put", new V3.PutRequest(), 3, "etcdserver: key is not provided");
         using var watch = await node.Client.OpenAsync("/etcdserverpb.Watch/Watch");
-        await watch.SendAsync(new Pb.WatchRequest { CreateRequest = new Pb.WatchCreateRequest { Key = ByteString.CopyFromUtf8("a") } });
-        Assert.True((await watch.ReadAsync<Pb.WatchResponse>())!.Created);
+        await watch.SendAsync(new V3.WatchRequest { CreateRequest = new V3.WatchCreateRequest { Key = ByteString.CopyFromUtf8("a") } });
+        Assert.True((await watch.ReadAsync<V3.WatchResponse>())!.Created);
 
         // A call is counted as handled after its response was sent.
         const string succeeded = "grpc_server_handled_total{grpc_code=\"OK\"," + put;
@@ -94,22 +94,22 @@ public sealed class EtcdMetricsTests(EtcdNode node) : IClassFixture<EtcdNode>
         var before = await ScrapeAsync();
         await node.PutAsync(name + "a", "value");
         await node.DeleteAsync(name + "a");
-        await node.RangeAsync(new Pb.RangeRequest { Key = EtcdNode.Bytes(name) });
-        var both = new Pb.TxnRequest
+        await node.RangeAsync(new V3.RangeRequest { Key = EtcdNode.Bytes(name) });
+        var both = new V3.TxnRequest
         {
             Success =
             {
-                new Pb.RequestOp { RequestPut = new Pb.PutRequest { Key = EtcdNode.Bytes(name + "b") } },
-                new Pb.RequestOp { RequestPut = new Pb.PutRequest { Key = EtcdNode.Bytes(name + "c") } },
-                new Pb.RequestOp { RequestRange = new Pb.RangeRequest { Key = EtcdNode.Bytes(name + "b") } },
+                new V3.RequestOp { RequestPut = new V3.PutRequest { Key = EtcdNode.Bytes(name + "b") } },
+                new V3.RequestOp { RequestPut = new V3.PutRequest { Key = EtcdNode.Bytes(name + "c") } },
+                new V3.RequestOp { RequestRange = new V3.RangeRequest { Key = EtcdNode.Bytes(name + "b") } },
             },
         };
-        await node.Client.CallAsync<Pb.TxnResponse>("/etcdserverpb.KV/Txn", both);
-        var lease = (await node.Client.CallAsync<Pb.LeaseGrantResponse>("/etcdserverpb.Lease/LeaseGrant", new Pb.LeaseGrantRequest { TTL = 60 })).ID;
+        await node.Client.CallAsync<V3.TxnResponse>("/etcdserverpb.KV/Txn", both);
+        var lease = (await node.Client.CallAsync<V3.LeaseGrantResponse>("/etcdserverpb.Lease/LeaseGrant", new V3.LeaseGrantRequest { TTL = 60 })).ID;
         await node.Node.KeepAliveAsync(lease);
         await node.PutAsync(name + "d", "value", lease);
-        await node.Client.CallAsync<Pb.LeaseRevokeResponse>("/etcdserverpb.Lease/LeaseRevoke", new Pb.LeaseRevokeRequest { ID = lease });
-        await node.RefusedAsync("/etcdserverpb.Lease/LeaseRevoke", new Pb.LeaseRevokeRequest { ID = lease }, 5, "etcdserver: requested lease not found");
+        await node.Client.CallAsync<V3.LeaseRevokeResponse>("/etcdserverpb.Lease/LeaseRevoke", new V3.LeaseRevokeRequest { ID = lease });
+        await node.RefusedAsync("/etcdserverpb.Lease/LeaseRevoke", new V3.LeaseRevokeRequest { ID = lease }, 5, "etcdserver: requested lease not found");
         var lines = await ScrapeAsync();
         Assert.Equal((4, 2, 2, 1), (Since("etcd_mvcc_put_total"), Since("etcd_mvcc_delete_total"), Since("etcd_mvcc_range_total"), Since("etcd_mvcc_txn_total")));
         Assert.Equal((1, 1, 1, 0), (

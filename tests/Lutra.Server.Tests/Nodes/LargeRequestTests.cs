@@ -3,7 +3,7 @@ using System.Text;
 using Google.Protobuf;
 using Lutra.Server.Tests.Etcd;
 using Lutra.Server.Tests.Support;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Nodes;
 
@@ -26,7 +26,7 @@ public sealed class LargeRequestTests : IDisposable
 
         using var other = await served.Node.Clients.Embedded.ReserveRequestAsync(Large, CancellationToken.None);
         using var etcd = new GrpcClient(served.Address);
-        var put = new Pb.PutRequest { Key = ByteString.CopyFromUtf8("refused"), Value = ByteString.CopyFrom(new byte[Large]) };
+        var put = new V3.PutRequest { Key = ByteString.CopyFromUtf8("refused"), Value = ByteString.CopyFrom(new byte[Large]) };
         var overGrpc = etcd.TryAsync("/etcdserverpb.KV/Put", put);
         var refused = await RawHttp.SendAsync(port, "PUT", "/key/refused", Raw, new byte[Large]);
         Assert.Equal((503, "overloaded"), (refused.Status, refused.Json.GetProperty("code").GetString()));
@@ -73,18 +73,18 @@ public sealed class LargeRequestTests : IDisposable
         await served.Node.WaitUntilReadyAsync();
         using var etcd = new GrpcClient(served.Address);
         var puts = Enumerable.Range(0, 10).Select(number => etcd.TryAsync(
-            "/etcdserverpb.KV/Put", new Pb.PutRequest { Key = ByteString.CopyFromUtf8($"{number}"), Value = ByteString.CopyFrom(new byte[Large]) }));
+            "/etcdserverpb.KV/Put", new V3.PutRequest { Key = ByteString.CopyFromUtf8($"{number}"), Value = ByteString.CopyFrom(new byte[Large]) }));
         Assert.All(await Task.WhenAll(puts), put => Assert.Equal((0, ""), (put.Status, put.Message)));
 
-        var reads = Enumerable.Range(0, 10).Select(number => etcd.CallAsync<Pb.RangeResponse>(
-            "/etcdserverpb.KV/Range", new Pb.RangeRequest { Key = ByteString.CopyFromUtf8($"{number}") }));
+        var reads = Enumerable.Range(0, 10).Select(number => etcd.CallAsync<V3.RangeResponse>(
+            "/etcdserverpb.KV/Range", new V3.RangeRequest { Key = ByteString.CopyFromUtf8($"{number}") }));
         Assert.All(await Task.WhenAll(reads), read => Assert.Equal(Large, Assert.Single(read.Kvs).Value.Length));
 
         // Ranges of smaller values are encoded while they are read.
         for (var number = 0; number < 16; number++)
-            await etcd.CallAsync<Pb.PutResponse>("/etcdserverpb.KV/Put", new Pb.PutRequest { Key = ByteString.CopyFromUtf8($"part {number}"), Value = ByteString.CopyFrom(new byte[Large / 16]) });
-        var ranges = Enumerable.Range(0, 10).Select(_ => etcd.CallAsync<Pb.RangeResponse>(
-            "/etcdserverpb.KV/Range", new Pb.RangeRequest { Key = ByteString.CopyFromUtf8("part "), RangeEnd = ByteString.CopyFromUtf8("part!") }));
+            await etcd.CallAsync<V3.PutResponse>("/etcdserverpb.KV/Put", new V3.PutRequest { Key = ByteString.CopyFromUtf8($"part {number}"), Value = ByteString.CopyFrom(new byte[Large / 16]) });
+        var ranges = Enumerable.Range(0, 10).Select(_ => etcd.CallAsync<V3.RangeResponse>(
+            "/etcdserverpb.KV/Range", new V3.RangeRequest { Key = ByteString.CopyFromUtf8("part "), RangeEnd = ByteString.CopyFromUtf8("part!") }));
         Assert.All(await Task.WhenAll(ranges), range => Assert.Equal(Large, range.Kvs.Sum(found => found.Value.Length)));
     }
 }

@@ -3,7 +3,7 @@ using Google.Protobuf;
 using Lutra.Client;
 using Lutra.Node.Backup.Tools;
 using Lutra.Server.Tests.Etcd;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Nodes;
 
@@ -47,10 +47,10 @@ public sealed class RaisedLimitTests : IAsyncDisposable
         using var etcd = new GrpcClient(await ServeAsync(lower));
         using var watch = await etcd.OpenAsync("/etcdserverpb.Watch/Watch");
         var all = ByteString.CopyFrom(0);
-        await watch.SendAsync(new Pb.WatchRequest { CreateRequest = new() { Key = all, RangeEnd = all, StartRevision = revision.Value } });
-        List<Pb.Event> events = [];
+        await watch.SendAsync(new V3.WatchRequest { CreateRequest = new() { Key = all, RangeEnd = all, StartRevision = revision.Value } });
+        List<V3.Event> events = [];
         while (events.Count < 1 + Operations)
-            events.AddRange((await watch.ReadAsync<Pb.WatchResponse>())!.Events);
+            events.AddRange((await watch.ReadAsync<V3.WatchResponse>())!.Events);
         Assert.True(events[0].Kv.Value.Span.SequenceEqual(value));
 
         var path = Path.Combine(folder, "snapshot");

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Lutra.Server.Tests.Etcd;
 using Lutra.Server.Tests.Support;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Rest;
 
@@ -15,7 +15,7 @@ public sealed class LockRouteTests(EtcdNode node) : IClassFixture<EtcdNode>
         var first = await SendAsync("POST", "ttl=600&value=web-1");
         var second = node.Node.Locks.AcquireAsync(name).AsTask();
         await WaitersAsync(1);
-        var third = node.Client.CallAsync<Pb.LockResponse>("/v3lockpb.Lock/Lock", new Pb.LockRequest { Name = EtcdNode.Bytes(name) });
+        var third = node.Client.CallAsync<V3.LockResponse>("/v3lockpb.Lock/Lock", new V3.LockRequest { Name = EtcdNode.Bytes(name) });
         await WaitersAsync(2);
         var fourth = SendAsync("POST");
         await WaitersAsync(3);

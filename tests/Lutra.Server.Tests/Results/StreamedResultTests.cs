@@ -4,7 +4,7 @@ using Google.Protobuf;
 using Lutra.Protocol.Json;
 using Lutra.Server.Tests.Etcd;
 using Lutra.Server.Tests.Support;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Results;
 
@@ -17,14 +17,14 @@ public sealed class StreamedResultTests(EtcdNode node) : IClassFixture<EtcdNode>
     public async Task Every_api_streams_what_it_would_have_buffered()
     {
         var name = await LoadAsync();
-        var range = new Pb.RangeRequest { Key = EtcdNode.Bytes(name), RangeEnd = EtcdNode.End(name), Limit = Keys - 1 };
-        var sorted = new Pb.RangeRequest(range) { SortOrder = Pb.RangeRequest.Types.SortOrder.Descend };
-        var nested = new Pb.TxnRequest { Success = { new Pb.RequestOp { RequestRange = sorted } } };
-        var transaction = new Pb.TxnRequest { Success = { new Pb.RequestOp { RequestRange = range }, new Pb.RequestOp { RequestTxn = nested } } };
+        var range = new V3.RangeRequest { Key = EtcdNode.Bytes(name), RangeEnd = EtcdNode.End(name), Limit = Keys - 1 };
+        var sorted = new V3.RangeRequest(range) { SortOrder = V3.RangeRequest.Types.SortOrder.Descend };
+        var nested = new V3.TxnRequest { Success = { new V3.RequestOp { RequestRange = sorted } } };
+        var transaction = new V3.TxnRequest { Success = { new V3.RequestOp { RequestRange = range }, new V3.RequestOp { RequestTxn = nested } } };
         Func<Task<string>>[] reads =
         [
             async () => (await node.RangeAsync(range)).ToString(),
-            async () => (await node.Client.CallAsync<Pb.TxnResponse>("/etcdserverpb.KV/Txn", transaction)).ToString(),
+            async () => (await node.Client.CallAsync<V3.TxnResponse>("/etcdserverpb.KV/Txn", transaction)).ToString(),
             () => HttpAsync("POST", "/v3/kv/txn", transaction.ToString()),
             () => HttpAsync("GET", $"/keys?prefix={name}&limit={Keys - 1}"),
             () => HttpAsync("GET", $"/key/{name}007"),
@@ -36,7 +36,7 @@ public sealed class StreamedResultTests(EtcdNode node) : IClassFixture<EtcdNode>
         using (await accounts.Embedded.ReserveResponseAsync(accounts.Responses.CapacityBytes / 2, default))
             Assert.Equal(buffered, await Task.WhenAll(reads.Select(read => read())));
 
-        Assert.Equal(Pb.TxnResponse.Parser.ParseJson(buffered[1]), Pb.TxnResponse.Parser.ParseJson(buffered[2]));
+        Assert.Equal(V3.TxnResponse.Parser.ParseJson(buffered[1]), V3.TxnResponse.Parser.ParseJson(buffered[2]));
         var page = JsonSerializer.Deserialize(buffered[3], LutraJson.Lenient.PageReply)!;
         Assert.Equal((Keys - 1, Keys, true, $"{name}598"), (page.Keys.Count, page.Count, page.More, page.Next));
         Assert.Equal(ValueOf(7), Encoding.UTF8.GetString(page.Keys[7].Value.Span));
@@ -50,10 +50,10 @@ public sealed class StreamedResultTests(EtcdNode node) : IClassFixture<EtcdNode>
         var name = node.Name();
         await node.PutAsync(name, "x");
         var before = await WritesAsync();
-        var response = await node.Client.CallAsync<Pb.TxnResponse>("/etcdserverpb.KV/Txn", new Pb.TxnRequest
+        var response = await node.Client.CallAsync<V3.TxnResponse>("/etcdserverpb.KV/Txn", new V3.TxnRequest
         {
-            Compare = { new Pb.Compare { Key = EtcdNode.Bytes(name), RangeEnd = EtcdNode.End(name), Version = 2 } },
-            Failure = { new Pb.RequestOp { RequestRange = new() { Key = EtcdNode.Bytes(name) } } },
+            Compare = { new V3.Compare { Key = EtcdNode.Bytes(name), RangeEnd = EtcdNode.End(name), Version = 2 } },
+            Failure = { new V3.RequestOp { RequestRange = new() { Key = EtcdNode.Bytes(name) } } },
         });
         Assert.Equal((false, ByteString.CopyFromUtf8("x")), (response.Succeeded, response.Responses[0].ResponseRange.Kvs[0].Value));
         Assert.Equal(before, await WritesAsync());
@@ -70,12 +70,12 @@ public sealed class StreamedResultTests(EtcdNode node) : IClassFixture<EtcdNode>
         await Task.WhenAll(keys.Select(key => store.PutAsync(new PutOperation(Encoding.UTF8.GetBytes(key), default, leases[0])).AsTask()));
         using var scarce = await store.Clients.Embedded.ReserveResponseAsync(store.Clients.Responses.CapacityBytes / 2, default);
 
-        var attached = await node.Client.CallAsync<Pb.LeaseTimeToLiveResponse>("/etcdserverpb.Lease/LeaseTimeToLive", new Pb.LeaseTimeToLiveRequest { ID = leases[0], Keys = true });
+        var attached = await node.Client.CallAsync<V3.LeaseTimeToLiveResponse>("/etcdserverpb.Lease/LeaseTimeToLive", new V3.LeaseTimeToLiveRequest { ID = leases[0], Keys = true });
         Assert.Equal(keys, attached.Keys.Select(key => key.ToStringUtf8()));
         var overRest = JsonSerializer.Deserialize(await HttpAsync("GET", $"/leases/{leases[0]}?keys=true"), LutraJson.Strict.LeaseReply)!;
         Assert.Equal(keys, overRest.Keys!.Select(key => key.Key));
         Assert.Equal((3600, 3600), (attached.GrantedTTL, overRest.GrantedTtl));
-        Assert.Equal(leases, (await node.Client.CallAsync<Pb.LeaseLeasesResponse>("/etcdserverpb.Lease/LeaseLeases", new Pb.LeaseLeasesRequest())).Leases.Select(lease => lease.ID));
+        Assert.Equal(leases, (await node.Client.CallAsync<V3.LeaseLeasesResponse>("/etcdserverpb.Lease/LeaseLeases", new V3.LeaseLeasesRequest())).Leases.Select(lease => lease.ID));
         Assert.Equal(leases, JsonSerializer.Deserialize(await HttpAsync("GET", "/leases"), LutraJson.Strict.LeasesReply)!.Leases);
         Assert.Equal(leases, await store.LeasesAsync());
         Assert.Equal(keys, (await store.LeaseAsync(leases[0], withKeys: true)).Keys.Select(key => Encoding.UTF8.GetString(key.Span)));

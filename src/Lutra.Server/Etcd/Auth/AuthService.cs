@@ -6,7 +6,7 @@ using Lutra.Protocol.Etcd;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Wire;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Etcd.Auth;
 
@@ -17,38 +17,38 @@ internal static class AuthService
 
     public static IEnumerable<EtcdMethod> Methods =>
     [
-        ProtoMethod.Unary(Service + "AuthEnable", RequiredAccess.Root, Pb.AuthEnableRequest.Parser, static (call, _) =>
-            ChangeAsync(call, new EnableAuth(), header => new Pb.AuthEnableResponse { Header = header })) with { Writes = true },
-        ProtoMethod.Unary(Service + "AuthDisable", RequiredAccess.Root, Pb.AuthDisableRequest.Parser, static (call, _) =>
-            ChangeAsync(call, new DisableAuth(), header => new Pb.AuthDisableResponse { Header = header })) with { Writes = true },
-        ProtoMethod.Unary(Service + "AuthStatus", RequiredAccess.Root, Pb.AuthStatusRequest.Parser, StatusAsync),
-        ProtoMethod.Unary(Service + "Authenticate", RequiredAccess.None, Pb.AuthenticateRequest.Parser, AuthenticateAsync) with { Writes = true },
-        ProtoMethod.Unary(Service + "UserAdd", RequiredAccess.Root, Pb.AuthUserAddRequest.Parser, AddUserAsync) with { Writes = true },
-        ProtoMethod.Unary(Service + "UserGet", RequiredAccess.User, Pb.AuthUserGetRequest.Parser, GetUserAsync),
-        ProtoMethod.Unary(Service + "UserList", RequiredAccess.Root, Pb.AuthUserListRequest.Parser, ListUsersAsync),
-        ProtoMethod.Unary(Service + "UserDelete", RequiredAccess.Root, Pb.AuthUserDeleteRequest.Parser, static (call, request) =>
-            ChangeAsync(call, new DeleteUser(Known(request.Name, EtcdErrors.UserNotFound)), header => new Pb.AuthUserDeleteResponse { Header = header })) with { Writes = true },
-        ProtoMethod.Unary(Service + "UserChangePassword", RequiredAccess.Root, Pb.AuthUserChangePasswordRequest.Parser, ChangePasswordAsync) with { Writes = true },
-        ProtoMethod.Unary(Service + "UserGrantRole", RequiredAccess.Root, Pb.AuthUserGrantRoleRequest.Parser, GrantRoleAsync) with { Writes = true },
-        ProtoMethod.Unary(Service + "UserRevokeRole", RequiredAccess.Root, Pb.AuthUserRevokeRoleRequest.Parser, RevokeRoleAsync) with { Writes = true },
-        ProtoMethod.Unary(Service + "RoleAdd", RequiredAccess.Root, Pb.AuthRoleAddRequest.Parser, static (call, request) =>
-            ChangeAsync(call, new AddRole(Known(request.Name, EtcdErrors.RoleEmpty)), header => new Pb.AuthRoleAddResponse { Header = header })) with { Writes = true },
-        ProtoMethod.Unary(Service + "RoleGet", RequiredAccess.User, Pb.AuthRoleGetRequest.Parser, GetRoleAsync),
-        ProtoMethod.Unary(Service + "RoleList", RequiredAccess.Root, Pb.AuthRoleListRequest.Parser, ListRolesAsync),
-        ProtoMethod.Unary(Service + "RoleDelete", RequiredAccess.Root, Pb.AuthRoleDeleteRequest.Parser, static (call, request) =>
-            ChangeAsync(call, new DeleteRole(Known(request.Role, EtcdErrors.RoleNotFound)), header => new Pb.AuthRoleDeleteResponse { Header = header })) with { Writes = true },
-        ProtoMethod.Unary(Service + "RoleGrantPermission", RequiredAccess.Root, Pb.AuthRoleGrantPermissionRequest.Parser, GrantPermissionAsync) with { Writes = true },
-        ProtoMethod.Unary(Service + "RoleRevokePermission", RequiredAccess.Root, Pb.AuthRoleRevokePermissionRequest.Parser, RevokePermissionAsync) with { Writes = true },
+        ProtoMethod.Unary(Service + "AuthEnable", RequiredAccess.Root, V3.AuthEnableRequest.Parser, static (call, _) =>
+            ChangeAsync(call, new EnableAuth(), header => new V3.AuthEnableResponse { Header = header })) with { Writes = true },
+        ProtoMethod.Unary(Service + "AuthDisable", RequiredAccess.Root, V3.AuthDisableRequest.Parser, static (call, _) =>
+            ChangeAsync(call, new DisableAuth(), header => new V3.AuthDisableResponse { Header = header })) with { Writes = true },
+        ProtoMethod.Unary(Service + "AuthStatus", RequiredAccess.Root, V3.AuthStatusRequest.Parser, StatusAsync),
+        ProtoMethod.Unary(Service + "Authenticate", RequiredAccess.None, V3.AuthenticateRequest.Parser, AuthenticateAsync) with { Writes = true },
+        ProtoMethod.Unary(Service + "UserAdd", RequiredAccess.Root, V3.AuthUserAddRequest.Parser, AddUserAsync) with { Writes = true },
+        ProtoMethod.Unary(Service + "UserGet", RequiredAccess.User, V3.AuthUserGetRequest.Parser, GetUserAsync),
+        ProtoMethod.Unary(Service + "UserList", RequiredAccess.Root, V3.AuthUserListRequest.Parser, ListUsersAsync),
+        ProtoMethod.Unary(Service + "UserDelete", RequiredAccess.Root, V3.AuthUserDeleteRequest.Parser, static (call, request) =>
+            ChangeAsync(call, new DeleteUser(Known(request.Name, EtcdErrors.UserNotFound)), header => new V3.AuthUserDeleteResponse { Header = header })) with { Writes = true },
+        ProtoMethod.Unary(Service + "UserChangePassword", RequiredAccess.Root, V3.AuthUserChangePasswordRequest.Parser, ChangePasswordAsync) with { Writes = true },
+        ProtoMethod.Unary(Service + "UserGrantRole", RequiredAccess.Root, V3.AuthUserGrantRoleRequest.Parser, GrantRoleAsync) with { Writes = true },
+        ProtoMethod.Unary(Service + "UserRevokeRole", RequiredAccess.Root, V3.AuthUserRevokeRoleRequest.Parser, RevokeRoleAsync) with { Writes = true },
+        ProtoMethod.Unary(Service + "RoleAdd", RequiredAccess.Root, V3.AuthRoleAddRequest.Parser, static (call, request) =>
+            ChangeAsync(call, new AddRole(Known(request.Name, EtcdErrors.RoleEmpty)), header => new V3.AuthRoleAddResponse { Header = header })) with { Writes = true },
+        ProtoMethod.Unary(Service + "RoleGet", RequiredAccess.User, V3.AuthRoleGetRequest.Parser, GetRoleAsync),
+        ProtoMethod.Unary(Service + "RoleList", RequiredAccess.Root, V3.AuthRoleListRequest.Parser, ListRolesAsync),
+        ProtoMethod.Unary(Service + "RoleDelete", RequiredAccess.Root, V3.AuthRoleDeleteRequest.Parser, static (call, request) =>
+            ChangeAsync(call, new DeleteRole(Known(request.Role, EtcdErrors.RoleNotFound)), header => new V3.AuthRoleDeleteResponse { Header = header })) with { Writes = true },
+        ProtoMethod.Unary(Service + "RoleGrantPermission", RequiredAccess.Root, V3.AuthRoleGrantPermissionRequest.Parser, GrantPermissionAsync) with { Writes = true },
+        ProtoMethod.Unary(Service + "RoleRevokePermission", RequiredAccess.Root, V3.AuthRoleRevokePermissionRequest.Parser, RevokePermissionAsync) with { Writes = true },
     ];
 
-    private static async ValueTask<IMessage> StatusAsync(EtcdCall call, Pb.AuthStatusRequest request)
+    private static async ValueTask<IMessage> StatusAsync(EtcdCall call, V3.AuthStatusRequest request)
     {
         var status = await call.Node.Users.StatusAsync(call.Cancellation);
-        return new Pb.AuthStatusResponse { Header = call.Header().ToMessage(), Enabled = status.IsEnabled, AuthRevision = status.AuthRevision };
+        return new V3.AuthStatusResponse { Header = call.Header().ToMessage(), Enabled = status.IsEnabled, AuthRevision = status.AuthRevision };
     }
 
     // With authentication disabled this fails, and clients with a password then continue without one.
-    private static async ValueTask<IMessage> AuthenticateAsync(EtcdCall call, Pb.AuthenticateRequest request)
+    private static async ValueTask<IMessage> AuthenticateAsync(EtcdCall call, V3.AuthenticateRequest request)
     {
         var node = call.Api.Node;
         call.Record?.AddLogin(request.Name);
@@ -56,10 +56,10 @@ internal static class AuthService
             throw new GrpcException(EtcdErrors.NoPasswordUser) { Refusal = new(LutraError.LoginFailed, "This user has no password.") };
         var token = await call.Api.Authenticator.LoginAsync(
             node, call.Client, request.Name, request.Password, call.Record, call.Cancellation);
-        return new Pb.AuthenticateResponse { Header = call.Header().ToMessage(), Token = token };
+        return new V3.AuthenticateResponse { Header = call.Header().ToMessage(), Token = token };
     }
 
-    private static ValueTask<IMessage> AddUserAsync(EtcdCall call, Pb.AuthUserAddRequest request)
+    private static ValueTask<IMessage> AddUserAsync(EtcdCall call, V3.AuthUserAddRequest request)
     {
         var name = Known(request.Name, EtcdErrors.UserEmpty);
         AuthChange change = request switch
@@ -68,76 +68,76 @@ internal static class AuthService
             { Password.Length: 0, HashedPassword.Length: > 0 } => new AddUserWithHash(name, HashOf(request.HashedPassword)),
             _ => new AddUser(name, request.Password),
         };
-        return ChangeAsync(call, change, header => new Pb.AuthUserAddResponse { Header = header });
+        return ChangeAsync(call, change, header => new V3.AuthUserAddResponse { Header = header });
     }
 
     // A request with a hash and no password imports a user from another cluster.
-    private static ValueTask<IMessage> ChangePasswordAsync(EtcdCall call, Pb.AuthUserChangePasswordRequest request)
+    private static ValueTask<IMessage> ChangePasswordAsync(EtcdCall call, V3.AuthUserChangePasswordRequest request)
     {
         var name = Known(request.Name, EtcdErrors.UserNotFound);
         AuthChange change = request is { Password.Length: 0, HashedPassword.Length: > 0 }
             ? new SetPasswordHash(name, HashOf(request.HashedPassword))
             : new SetPassword(name, request.Password);
-        return ChangeAsync(call, change, header => new Pb.AuthUserChangePasswordResponse { Header = header });
+        return ChangeAsync(call, change, header => new V3.AuthUserChangePasswordResponse { Header = header });
     }
 
-    private static async ValueTask<IMessage> GetUserAsync(EtcdCall call, Pb.AuthUserGetRequest request)
+    private static async ValueTask<IMessage> GetUserAsync(EtcdCall call, V3.AuthUserGetRequest request)
     {
         var user = await call.Node.Users.UserAsync(request.Name, call.Cancellation);
-        return new Pb.AuthUserGetResponse { Header = call.Header().ToMessage(), Roles = { user.Roles } };
+        return new V3.AuthUserGetResponse { Header = call.Header().ToMessage(), Roles = { user.Roles } };
     }
 
-    private static async ValueTask<IMessage> ListUsersAsync(EtcdCall call, Pb.AuthUserListRequest request)
+    private static async ValueTask<IMessage> ListUsersAsync(EtcdCall call, V3.AuthUserListRequest request)
     {
         var users = await call.Node.Users.UsersAsync(call.Cancellation);
-        return new Pb.AuthUserListResponse { Header = call.Header().ToMessage(), Users = { users } };
+        return new V3.AuthUserListResponse { Header = call.Header().ToMessage(), Users = { users } };
     }
 
-    private static async ValueTask<IMessage> GetRoleAsync(EtcdCall call, Pb.AuthRoleGetRequest request)
+    private static async ValueTask<IMessage> GetRoleAsync(EtcdCall call, V3.AuthRoleGetRequest request)
     {
         var role = await call.Node.Users.RoleAsync(request.Role, call.Cancellation);
-        var reply = new Pb.AuthRoleGetResponse { Header = call.Header().ToMessage() };
+        var reply = new V3.AuthRoleGetResponse { Header = call.Header().ToMessage() };
         if (request.Role == AuthState.Root)
-            reply.Perm.Add(new Pb.Permission { PermType = Pb.Permission.Types.Type.Readwrite, RangeEnd = ByteString.CopyFrom(0) });
+            reply.Perm.Add(new V3.Permission { PermType = V3.Permission.Types.Type.Readwrite, RangeEnd = ByteString.CopyFrom(0) });
         else
             Fill(reply.Perm, role);
         return reply;
     }
 
-    private static async ValueTask<IMessage> GrantRoleAsync(EtcdCall call, Pb.AuthUserGrantRoleRequest request)
+    private static async ValueTask<IMessage> GrantRoleAsync(EtcdCall call, V3.AuthUserGrantRoleRequest request)
     {
         var user = Known(request.User, EtcdErrors.UserNotFound);
         var role = await OfUserAsync(call, user, request.Role, EtcdErrors.RoleNotFound);
-        return await ChangeAsync(call, new GrantRole(user, role), header => new Pb.AuthUserGrantRoleResponse { Header = header });
+        return await ChangeAsync(call, new GrantRole(user, role), header => new V3.AuthUserGrantRoleResponse { Header = header });
     }
 
-    private static async ValueTask<IMessage> RevokeRoleAsync(EtcdCall call, Pb.AuthUserRevokeRoleRequest request)
+    private static async ValueTask<IMessage> RevokeRoleAsync(EtcdCall call, V3.AuthUserRevokeRoleRequest request)
     {
         var user = Known(request.Name, EtcdErrors.UserNotFound);
         var role = await OfUserAsync(call, user, request.Role, EtcdErrors.RoleNotGranted);
-        return await ChangeAsync(call, new RevokeRole(user, role), header => new Pb.AuthUserRevokeRoleResponse { Header = header });
+        return await ChangeAsync(call, new RevokeRole(user, role), header => new V3.AuthUserRevokeRoleResponse { Header = header });
     }
 
-    private static async ValueTask<IMessage> ListRolesAsync(EtcdCall call, Pb.AuthRoleListRequest request)
+    private static async ValueTask<IMessage> ListRolesAsync(EtcdCall call, V3.AuthRoleListRequest request)
     {
         var roles = await call.Node.Users.RolesAsync(call.Cancellation);
-        return new Pb.AuthRoleListResponse { Header = call.Header().ToMessage(), Roles = { roles } };
+        return new V3.AuthRoleListResponse { Header = call.Header().ToMessage(), Roles = { roles } };
     }
 
-    private static ValueTask<IMessage> GrantPermissionAsync(EtcdCall call, Pb.AuthRoleGrantPermissionRequest request)
+    private static ValueTask<IMessage> GrantPermissionAsync(EtcdCall call, V3.AuthRoleGrantPermissionRequest request)
     {
         var role = Known(request.Name, EtcdErrors.RoleNotFound);
         var given = request.Perm ?? throw new GrpcException(EtcdErrors.PermissionNotGiven);
         var range = KeyRangeProto.Of(given.Key.Memory, given.RangeEnd.Memory);
         return ChangeAsync(
-            call, new GrantPermission(role, new Permission((PermissionKind)given.PermType, range)), header => new Pb.AuthRoleGrantPermissionResponse { Header = header });
+            call, new GrantPermission(role, new Permission((PermissionKind)given.PermType, range)), header => new V3.AuthRoleGrantPermissionResponse { Header = header });
     }
 
-    private static ValueTask<IMessage> RevokePermissionAsync(EtcdCall call, Pb.AuthRoleRevokePermissionRequest request) => ChangeAsync(
+    private static ValueTask<IMessage> RevokePermissionAsync(EtcdCall call, V3.AuthRoleRevokePermissionRequest request) => ChangeAsync(
         call, new RevokePermission(Known(request.Role, EtcdErrors.RoleNotFound), KeyRangeProto.Of(request.Key.Memory, request.RangeEnd.Memory)),
-        header => new Pb.AuthRoleRevokePermissionResponse { Header = header });
+        header => new V3.AuthRoleRevokePermissionResponse { Header = header });
 
-    private static async ValueTask<IMessage> ChangeAsync(EtcdCall call, AuthChange change, Func<Pb.ResponseHeader, IMessage> reply)
+    private static async ValueTask<IMessage> ChangeAsync(EtcdCall call, AuthChange change, Func<V3.ResponseHeader, IMessage> reply)
     {
         try
         {
@@ -168,11 +168,11 @@ internal static class AuthService
             : throw new GrpcException(GrpcStatusCode.InvalidArgument, "lutra: the hashed password is not base64");
     }
 
-    private static void Fill(RepeatedField<Pb.Permission> target, RoleDescription role)
+    private static void Fill(RepeatedField<V3.Permission> target, RoleDescription role)
     {
         foreach (var permission in role.Permissions)
         {
-            var shown = new Pb.Permission { PermType = (Pb.Permission.Types.Type)permission.Kind, Key = ByteString.CopyFrom(permission.Range.From.Span) };
+            var shown = new V3.Permission { PermType = (V3.Permission.Types.Type)permission.Kind, Key = ByteString.CopyFrom(permission.Range.From.Span) };
             if (permission.Range.End is { } end)
                 shown.RangeEnd = end.IsEmpty ? ByteString.CopyFrom(0) : ByteString.CopyFrom(end.Span);
             target.Add(shown);

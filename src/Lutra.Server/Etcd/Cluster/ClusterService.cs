@@ -7,7 +7,7 @@ using Lutra.Node.Peers.Messages;
 using Lutra.Protocol.Etcd;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Etcd.Grpc;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Etcd.Cluster;
 
@@ -18,24 +18,24 @@ internal static class ClusterService
 
     public static IEnumerable<EtcdMethod> Methods =>
     [
-        ProtoMethod.Unary(Service + "MemberList", RequiredAccess.User, Pb.MemberListRequest.Parser, ListAsync),
-        ProtoMethod.Unary(Service + "MemberAdd", RequiredAccess.Root, Pb.MemberAddRequest.Parser, AddAsync) with { Writes = true },
-        ProtoMethod.Unary(Service + "MemberRemove", RequiredAccess.Root, Pb.MemberRemoveRequest.Parser, RemoveAsync) with { Writes = true },
-        ProtoMethod.Unary(Service + "MemberUpdate", RequiredAccess.Root, Pb.MemberUpdateRequest.Parser, UpdateAsync) with { Writes = true },
-        ProtoMethod.Unary(Service + "MemberPromote", RequiredAccess.Root, Pb.MemberPromoteRequest.Parser, PromoteAsync) with { Writes = true },
+        ProtoMethod.Unary(Service + "MemberList", RequiredAccess.User, V3.MemberListRequest.Parser, ListAsync),
+        ProtoMethod.Unary(Service + "MemberAdd", RequiredAccess.Root, V3.MemberAddRequest.Parser, AddAsync) with { Writes = true },
+        ProtoMethod.Unary(Service + "MemberRemove", RequiredAccess.Root, V3.MemberRemoveRequest.Parser, RemoveAsync) with { Writes = true },
+        ProtoMethod.Unary(Service + "MemberUpdate", RequiredAccess.Root, V3.MemberUpdateRequest.Parser, UpdateAsync) with { Writes = true },
+        ProtoMethod.Unary(Service + "MemberPromote", RequiredAccess.Root, V3.MemberPromoteRequest.Parser, PromoteAsync) with { Writes = true },
     ];
 
-    private static async ValueTask<IMessage> ListAsync(EtcdCall call, Pb.MemberListRequest request)
+    private static async ValueTask<IMessage> ListAsync(EtcdCall call, V3.MemberListRequest request)
     {
         // Wait until this node has applied every change that was acknowledged before the request.
         if (request.Linearizable)
             await call.Node.UpToDateAsync(call.Cancellation);
-        var reply = new Pb.MemberListResponse { Header = Header(call) };
+        var reply = new V3.MemberListResponse { Header = Header(call) };
         Fill(call, reply.Members, await call.Node.MembersAsync(call.Cancellation));
         return reply;
     }
 
-    private static async ValueTask<IMessage> AddAsync(EtcdCall call, Pb.MemberAddRequest request)
+    private static async ValueTask<IMessage> AddAsync(EtcdCall call, V3.MemberAddRequest request)
     {
         var urls = PeerUrls.Parse(request.PeerURLs);
         var members = (await call.Node.MembersAsync(call.Cancellation)).Members;
@@ -48,14 +48,14 @@ internal static class ClusterService
         // has caught up.
         var promotion = request.IsLearner ? MemberPromotion.Manual : MemberPromotion.Automatic;
         var added = await ChangeAsync(call, new ChangeWithUrls(new AddMember(urls.PeerAddress, Promotion: promotion), urls.ToString()));
-        var reply = new Pb.MemberAddResponse { Header = Header(call) };
+        var reply = new V3.MemberAddResponse { Header = Header(call) };
         Fill(call, reply.Members, added.Members);
         var id = ParseId(added.Member);
         reply.Member = reply.Members.FirstOrDefault(member => member.ID == id)?.Clone();
         return reply;
     }
 
-    private static async ValueTask<IMessage> RemoveAsync(EtcdCall call, Pb.MemberRemoveRequest request)
+    private static async ValueTask<IMessage> RemoveAsync(EtcdCall call, V3.MemberRemoveRequest request)
     {
         var members = (await call.Node.MembersAsync(call.Cancellation)).Members;
         var member = Find(members, request.ID);
@@ -63,12 +63,12 @@ internal static class ClusterService
         // etcd's error for removing the last voter, whatever learners there are.
         var isLast = !member.IsLearner && members.Count(other => !other.IsLearner) == 1;
         var removed = await ChangeAsync(call, new RemoveMember(FormatId(request.ID)), isLast ? EtcdErrors.NotEnoughStartedMembers : null);
-        var reply = new Pb.MemberRemoveResponse { Header = Header(call) };
+        var reply = new V3.MemberRemoveResponse { Header = Header(call) };
         Fill(call, reply.Members, removed.Members);
         return reply;
     }
 
-    private static async ValueTask<IMessage> UpdateAsync(EtcdCall call, Pb.MemberUpdateRequest request)
+    private static async ValueTask<IMessage> UpdateAsync(EtcdCall call, V3.MemberUpdateRequest request)
     {
         var members = (await call.Node.MembersAsync(call.Cancellation)).Members;
         var member = Find(members, request.ID);
@@ -76,12 +76,12 @@ internal static class ClusterService
         if (members.Any(other => other.Id != member.Id && HasOneOf(call, other, urls)))
             throw new GrpcException(EtcdErrors.PeerUrlExists);
         await MoveAsync(call, member, urls);
-        var reply = new Pb.MemberUpdateResponse { Header = Header(call) };
+        var reply = new V3.MemberUpdateResponse { Header = Header(call) };
         Fill(call, reply.Members, await call.Node.MembersAsync(call.Cancellation));
         return reply;
     }
 
-    private static async ValueTask<IMessage> PromoteAsync(EtcdCall call, Pb.MemberPromoteRequest request)
+    private static async ValueTask<IMessage> PromoteAsync(EtcdCall call, V3.MemberPromoteRequest request)
     {
         var member = await FindAsync(call, request.ID);
         if (!member.IsLearner)
@@ -89,7 +89,7 @@ internal static class ClusterService
         if (!member.HasStarted)
             throw new GrpcException(EtcdErrors.LearnerNotReady);
         var promoted = await ChangeAsync(call, new PromoteMember(FormatId(request.ID)), EtcdErrors.LearnerNotReady);
-        var reply = new Pb.MemberPromoteResponse { Header = Header(call) };
+        var reply = new V3.MemberPromoteResponse { Header = Header(call) };
         Fill(call, reply.Members, promoted.Members);
         return reply;
     }
@@ -131,14 +131,14 @@ internal static class ClusterService
         members.FirstOrDefault(member => ParseId(member.Id) == id) ?? throw new GrpcException(EtcdErrors.MemberNotFound);
 
     // etcd leaves the revision out of these headers.
-    private static Pb.ResponseHeader Header(EtcdCall call) => call.HeaderAt(Revision.None).ToMessage();
+    private static V3.ResponseHeader Header(EtcdCall call) => call.HeaderAt(Revision.None).ToMessage();
 
-    private static void Fill(EtcdCall call, RepeatedField<Pb.Member> target, MemberList members)
+    private static void Fill(EtcdCall call, RepeatedField<V3.Member> target, MemberList members)
     {
         foreach (var member in members.Members.OrderBy(member => ParseId(member.Id)))
         {
             var urls = UrlsOf(call, member);
-            target.Add(new Pb.Member
+            target.Add(new V3.Member
             {
                 ID = ParseId(member.Id),
                 IsLearner = IsShownAsLearner(member),

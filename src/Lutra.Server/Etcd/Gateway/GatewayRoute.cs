@@ -1,5 +1,5 @@
 using Google.Protobuf.Reflection;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Etcd.Gateway;
 
@@ -12,8 +12,8 @@ internal sealed record GatewayRoute(string Path, MethodDescriptor Method)
     private static readonly ServiceDescriptor Cluster = Service("Cluster");
     private static readonly ServiceDescriptor Maintenance = Service("Maintenance");
     private static readonly ServiceDescriptor Auth = Service("Auth");
-    private static readonly ServiceDescriptor Lock = Pb.V3LockReflection.Descriptor.Services[0];
-    private static readonly ServiceDescriptor Election = Pb.V3ElectionReflection.Descriptor.Services[0];
+    private static readonly ServiceDescriptor Lock = V3.V3LockReflection.Descriptor.Services[0];
+    private static readonly ServiceDescriptor Election = V3.V3ElectionReflection.Descriptor.Services[0];
 
     public static readonly IReadOnlyList<GatewayRoute> All =
     [
@@ -53,5 +53,5 @@ internal sealed record GatewayRoute(string Path, MethodDescriptor Method)
 
     public bool IsStream => Method.IsServerStreaming;
 
-    private static ServiceDescriptor Service(string name) => Pb.RpcReflection.Descriptor.Services.Single(service => service.Name == name);
+    private static ServiceDescriptor Service(string name) => V3.RpcReflection.Descriptor.Services.Single(service => service.Name == name);
 }

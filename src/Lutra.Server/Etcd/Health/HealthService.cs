@@ -2,7 +2,7 @@ using Google.Protobuf;
 using Lutra.Protocol.Etcd;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Etcd.Grpc;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 using ServingStatus = Lutra.Protocol.Etcd.HealthCheckResponse.Types.ServingStatus;
 
 namespace Lutra.Server.Etcd.Health;
@@ -18,15 +18,15 @@ internal static class HealthService
 
     public static IEnumerable<EtcdMethod> Methods =>
     [
-        ProtoMethod.Unary(Service + "Check", RequiredAccess.None, Pb.HealthCheckRequest.Parser, Check) with { RequiresCluster = false },
-        ProtoMethod.ServerStreaming(Service + "Watch", RequiredAccess.None, Pb.HealthCheckRequest.Parser, WatchAsync) with { RequiresCluster = false },
+        ProtoMethod.Unary(Service + "Check", RequiredAccess.None, V3.HealthCheckRequest.Parser, Check) with { RequiresCluster = false },
+        ProtoMethod.ServerStreaming(Service + "Watch", RequiredAccess.None, V3.HealthCheckRequest.Parser, WatchAsync) with { RequiresCluster = false },
     ];
 
-    private static ValueTask<IMessage> Check(EtcdCall call, Pb.HealthCheckRequest request) => request.Service.Length == 0
-        ? new(new Pb.HealthCheckResponse { Status = StatusOf(call) })
+    private static ValueTask<IMessage> Check(EtcdCall call, V3.HealthCheckRequest request) => request.Service.Length == 0
+        ? new(new V3.HealthCheckResponse { Status = StatusOf(call) })
         : throw new GrpcException(GrpcStatusCode.NotFound, "unknown service");
 
-    private static async Task WatchAsync(EtcdCall call, Pb.HealthCheckRequest request)
+    private static async Task WatchAsync(EtcdCall call, V3.HealthCheckRequest request)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation, call.Api.Stopping, call.Api.Draining);
         try
@@ -35,12 +35,12 @@ internal static class HealthService
         }
         catch (OperationCanceledException) when (!call.Cancellation.IsCancellationRequested)
         {
-            await call.SendAsync(new Pb.HealthCheckResponse { Status = ServingStatus.NotServing });
+            await call.SendAsync(new V3.HealthCheckResponse { Status = ServingStatus.NotServing });
             throw new GrpcException(EtcdErrors.Stopped);
         }
     }
 
-    private static async Task SendChangesAsync(EtcdCall call, Pb.HealthCheckRequest request, CancellationToken stop)
+    private static async Task SendChangesAsync(EtcdCall call, V3.HealthCheckRequest request, CancellationToken stop)
     {
         using var looks = new PeriodicTimer(LookInterval, call.Api.Options.Time);
         ServingStatus? told = null;
@@ -50,7 +50,7 @@ internal static class HealthService
             if (now == told)
                 continue;
             told = now;
-            await call.SendAsync(new Pb.HealthCheckResponse { Status = now });
+            await call.SendAsync(new V3.HealthCheckResponse { Status = now });
             if (!await call.Reply.FlushAsync(stop))
                 return;
         }

@@ -3,7 +3,7 @@ using Lutra.Protocol.Etcd;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Results;
 using Lutra.Server.Etcd.Grpc;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Etcd.Leases;
 
@@ -14,8 +14,8 @@ internal static class LeaseService
 
     public static IEnumerable<EtcdMethod> Methods =>
     [
-        ProtoMethod.Unary(Service + "LeaseGrant", RequiredAccess.User, Pb.LeaseGrantRequest.Parser, GrantAsync) with { Writes = true },
-        ProtoMethod.Unary(Service + "LeaseRevoke", RequiredAccess.Keys, Pb.LeaseRevokeRequest.Parser, RevokeAsync) with { Writes = true },
+        ProtoMethod.Unary(Service + "LeaseGrant", RequiredAccess.User, V3.LeaseGrantRequest.Parser, GrantAsync) with { Writes = true },
+        ProtoMethod.Unary(Service + "LeaseRevoke", RequiredAccess.Keys, V3.LeaseRevokeRequest.Parser, RevokeAsync) with { Writes = true },
         new SingleRequestMethod(Service + "LeaseTimeToLive", TimeToLiveAsync) { Access = RequiredAccess.User },
         new SingleRequestMethod(Service + "LeaseLeases", ListAsync) { Access = RequiredAccess.User },
         new StreamingMethod(Service + "LeaseKeepAlive", static (call, requests) => new KeepAliveStream(call).RunAsync(requests))
@@ -26,7 +26,7 @@ internal static class LeaseService
         },
     ];
 
-    private static async ValueTask<IMessage> GrantAsync(EtcdCall call, Pb.LeaseGrantRequest request)
+    private static async ValueTask<IMessage> GrantAsync(EtcdCall call, V3.LeaseGrantRequest request)
     {
         if (request.TTL > TtlSecondsMax)
             throw new GrpcException(EtcdErrors.LeaseTtlTooLarge);
@@ -34,21 +34,21 @@ internal static class LeaseService
         // The store raises a TTL that is too short; etcd treats 0 and less as too short, too.
         var granted = await call.Node.GrantLeaseAsync(Math.Max(request.TTL, 1), request.ID, call.Deadline);
         call.Load?.Leases.Add(granted.Lease);
-        return new Pb.LeaseGrantResponse { Header = call.HeaderAt(granted.Revision).ToMessage(), ID = granted.Lease, TTL = granted.TtlSeconds };
+        return new V3.LeaseGrantResponse { Header = call.HeaderAt(granted.Revision).ToMessage(), ID = granted.Lease, TTL = granted.TtlSeconds };
     }
 
-    private static async ValueTask<IMessage> RevokeAsync(EtcdCall call, Pb.LeaseRevokeRequest request)
+    private static async ValueTask<IMessage> RevokeAsync(EtcdCall call, V3.LeaseRevokeRequest request)
     {
         if (request.ID == 0)
             throw new GrpcException(EtcdErrors.LeaseNotFound);
         var revoked = await call.Node.RevokeLeaseAsync(request.ID, call.Deadline);
-        return new Pb.LeaseRevokeResponse { Header = call.HeaderAt(revoked.Revision).ToMessage() };
+        return new V3.LeaseRevokeResponse { Header = call.HeaderAt(revoked.Revision).ToMessage() };
     }
 
     private static async ValueTask TimeToLiveAsync(EtcdCall call, ReadOnlyMemory<byte> message)
     {
-        var request = ProtoMethod.Parse(Pb.LeaseTimeToLiveRequest.Parser, message);
-        var reply = new Pb.LeaseTimeToLiveResponse { ID = request.ID };
+        var request = ProtoMethod.Parse(V3.LeaseTimeToLiveRequest.Parser, message);
+        var reply = new V3.LeaseTimeToLiveResponse { ID = request.ID };
         try
         {
             var status = await call.Node.LeaseAsync(request.ID, withKeys: false, call.Cancellation);
@@ -61,16 +61,16 @@ internal static class LeaseService
         }
 
         reply.Header = call.Header().ToMessage();
-        await (request.Keys ? SendListAsync(call, request.ID, header => new Pb.LeaseTimeToLiveResponse(reply) { Header = header }) : call.SendAsync(reply));
+        await (request.Keys ? SendListAsync(call, request.ID, header => new V3.LeaseTimeToLiveResponse(reply) { Header = header }) : call.SendAsync(reply));
     }
 
     private static ValueTask ListAsync(EtcdCall call, ReadOnlyMemory<byte> message)
     {
-        ProtoMethod.Parse(Pb.LeaseLeasesRequest.Parser, message);
-        return SendListAsync(call, lease: null, static header => new Pb.LeaseLeasesResponse { Header = header });
+        ProtoMethod.Parse(V3.LeaseLeasesRequest.Parser, message);
+        return SendListAsync(call, lease: null, static header => new V3.LeaseLeasesResponse { Header = header });
     }
 
-    private static async ValueTask SendListAsync(EtcdCall call, long? lease, Func<Pb.ResponseHeader, IMessage> head)
+    private static async ValueTask SendListAsync(EtcdCall call, long? lease, Func<V3.ResponseHeader, IMessage> head)
     {
         call.ReleaseRequest();
         using var reader = await call.Node.OpenLeaseListAsync(lease, call.Aborted);

@@ -2,7 +2,7 @@ using Google.Protobuf;
 using Lutra.Protocol.Etcd;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Etcd.Grpc;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Etcd.Locks;
 
@@ -14,23 +14,23 @@ internal static class LockService
 
     public static IEnumerable<EtcdMethod> Methods =>
     [
-        ProtoMethod.Unary(Service + "Lock", RequiredAccess.Keys, Pb.LockRequest.Parser, LockAsync) with { IsLongRunning = true },
-        ProtoMethod.Unary(Service + "Unlock", RequiredAccess.Keys, Pb.UnlockRequest.Parser, UnlockAsync) with { Writes = true },
+        ProtoMethod.Unary(Service + "Lock", RequiredAccess.Keys, V3.LockRequest.Parser, LockAsync) with { IsLongRunning = true },
+        ProtoMethod.Unary(Service + "Unlock", RequiredAccess.Keys, V3.UnlockRequest.Parser, UnlockAsync) with { Writes = true },
     ];
 
-    private static async ValueTask<IMessage> LockAsync(EtcdCall call, Pb.LockRequest request)
+    private static async ValueTask<IMessage> LockAsync(EtcdCall call, V3.LockRequest request)
     {
         var queue = await LockQueue.WithLeaseAsync(call, request.Name.Memory, request.Lease);
         var at = await queue.WaitAsync(await queue.JoinAsync(ReadOnlyMemory<byte>.Empty), SessionExpired);
-        return new Pb.LockResponse { Header = call.HeaderAt(at).ToMessage(), Key = ByteString.CopyFrom(queue.Key) };
+        return new V3.LockResponse { Header = call.HeaderAt(at).ToMessage(), Key = ByteString.CopyFrom(queue.Key) };
     }
 
     // Like etcd, this does not check whether the lock was held.
-    private static async ValueTask<IMessage> UnlockAsync(EtcdCall call, Pb.UnlockRequest request)
+    private static async ValueTask<IMessage> UnlockAsync(EtcdCall call, V3.UnlockRequest request)
     {
         if (request.Key.IsEmpty)
             throw new GrpcException(EtcdErrors.EmptyKey);
         var result = await call.Node.DeleteAsync(new DeleteOperation(KeyRange.Single(request.Key.Memory)), default, call.Cancellation);
-        return new Pb.UnlockResponse { Header = call.HeaderAt(result.Revision).ToMessage() };
+        return new V3.UnlockResponse { Header = call.HeaderAt(result.Revision).ToMessage() };
     }
 }

@@ -4,7 +4,7 @@ using Lutra.Protocol.Etcd;
 using Lutra.Server.Calls;
 using Lutra.Server.Etcd.Grpc;
 using Action = Lutra.Protocol.Etcd.AlarmRequest.Types.AlarmAction;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Etcd.Maintenance;
 
@@ -14,9 +14,9 @@ namespace Lutra.Server.Etcd.Maintenance;
 /// </summary>
 internal static class Alarms
 {
-    public static async ValueTask<IMessage> AnswerAsync(EtcdCall call, Pb.AlarmRequest request)
+    public static async ValueTask<IMessage> AnswerAsync(EtcdCall call, V3.AlarmRequest request)
     {
-        var reply = new Pb.AlarmResponse();
+        var reply = new V3.AlarmResponse();
         switch (request.Action)
         {
             case Action.Get:
@@ -24,7 +24,7 @@ internal static class Alarms
                 await call.Node.UpToDateAsync(call.Cancellation);
                 foreach (var alarm in Of(call, await call.Node.StatusAsync(call.Cancellation)))
                 {
-                    if (request.Alarm == Pb.AlarmType.None || (int)request.Alarm == (int)alarm.Kind)
+                    if (request.Alarm == V3.AlarmType.None || (int)request.Alarm == (int)alarm.Kind)
                         reply.Alarms.Add(ToMessage(alarm));
                 }
 
@@ -57,16 +57,16 @@ internal static class Alarms
     }
 
     // Raising no alarm, or clearing one that is not raised, changes nothing.
-    private static async ValueTask<Alarm?> ChangeAsync(EtcdCall call, Pb.AlarmRequest request)
+    private static async ValueTask<Alarm?> ChangeAsync(EtcdCall call, V3.AlarmRequest request)
     {
         var raises = request.Action == Action.Activate;
-        if (request.Alarm == Pb.AlarmType.None)
+        if (request.Alarm == V3.AlarmType.None)
             return null;
-        if (request.Alarm is not (Pb.AlarmType.Nospace or Pb.AlarmType.Corrupt))
+        if (request.Alarm is not (V3.AlarmType.Nospace or V3.AlarmType.Corrupt))
             return raises ? throw new GrpcException(GrpcStatusCode.InvalidArgument, $"lutra: unknown alarm {(int)request.Alarm}") : null;
         var alarm = new Alarm(request.MemberID, (AlarmKind)request.Alarm);
         return await call.Node.ChangeAlarmAsync(alarm, raises, call.Cancellation) ? alarm : null;
     }
 
-    private static Pb.AlarmMember ToMessage(Alarm alarm) => new() { MemberID = alarm.Member, Alarm = (Pb.AlarmType)alarm.Kind };
+    private static V3.AlarmMember ToMessage(Alarm alarm) => new() { MemberID = alarm.Member, Alarm = (V3.AlarmType)alarm.Kind };
 }

@@ -4,7 +4,7 @@ using Lutra.Protocol.Etcd;
 using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Etcd.Grpc;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Etcd.Maintenance;
 
@@ -16,17 +16,17 @@ internal static class MaintenanceService
 
     public static IEnumerable<EtcdMethod> Methods =>
     [
-        ProtoMethod.Unary(Service + "Status", RequiredAccess.User, Pb.StatusRequest.Parser, StatusAsync) with { AllowedOnLearner = true, IsNodeStatus = true },
-        ProtoMethod.Unary(Service + "Alarm", RequiredAccess.User, Pb.AlarmRequest.Parser, Alarms.AnswerAsync),
-        ProtoMethod.Unary(Service + "Defragment", RequiredAccess.Root, Pb.DefragmentRequest.Parser, DefragmentAsync),
-        ProtoMethod.Unary(Service + "Hash", RequiredAccess.Root, Pb.HashRequest.Parser, HashAsync),
-        ProtoMethod.Unary(Service + "HashKV", RequiredAccess.Root, Pb.HashKVRequest.Parser, HashKeysAsync),
-        ProtoMethod.ServerStreaming(Service + "Snapshot", RequiredAccess.Root, Pb.SnapshotRequest.Parser, static (call, _) => SnapshotStream.SendAsync(call)) with { AllowedOnLearner = true },
-        ProtoMethod.Unary(Service + "MoveLeader", RequiredAccess.Root, Pb.MoveLeaderRequest.Parser, MoveLeaderAsync),
-        ProtoMethod.Unary(Service + "Downgrade", RequiredAccess.Root, Pb.DowngradeRequest.Parser, DowngradeAsync),
+        ProtoMethod.Unary(Service + "Status", RequiredAccess.User, V3.StatusRequest.Parser, StatusAsync) with { AllowedOnLearner = true, IsNodeStatus = true },
+        ProtoMethod.Unary(Service + "Alarm", RequiredAccess.User, V3.AlarmRequest.Parser, Alarms.AnswerAsync),
+        ProtoMethod.Unary(Service + "Defragment", RequiredAccess.Root, V3.DefragmentRequest.Parser, DefragmentAsync),
+        ProtoMethod.Unary(Service + "Hash", RequiredAccess.Root, V3.HashRequest.Parser, HashAsync),
+        ProtoMethod.Unary(Service + "HashKV", RequiredAccess.Root, V3.HashKVRequest.Parser, HashKeysAsync),
+        ProtoMethod.ServerStreaming(Service + "Snapshot", RequiredAccess.Root, V3.SnapshotRequest.Parser, static (call, _) => SnapshotStream.SendAsync(call)) with { AllowedOnLearner = true },
+        ProtoMethod.Unary(Service + "MoveLeader", RequiredAccess.Root, V3.MoveLeaderRequest.Parser, MoveLeaderAsync),
+        ProtoMethod.Unary(Service + "Downgrade", RequiredAccess.Root, V3.DowngradeRequest.Parser, DowngradeAsync),
     ];
 
-    private static async ValueTask<IMessage> StatusAsync(EtcdCall call, Pb.StatusRequest request)
+    private static async ValueTask<IMessage> StatusAsync(EtcdCall call, V3.StatusRequest request)
     {
         var status = await call.Node.StatusAsync(call.Cancellation);
         var report = await call.Node.ReportAsync(ReportPatience, call.Cancellation);
@@ -34,7 +34,7 @@ internal static class MaintenanceService
 
         // Like etcd's, the size excludes the log. Merges reclaim space continuously, so all of it is in use.
         var sizeBytes = report.State is { Tables: var tables } ? tables.TableBytes + tables.MemtableBytes : 0;
-        var reply = new Pb.StatusResponse
+        var reply = new V3.StatusResponse
         {
             Header = call.Header().ToMessage(),
             Version = EtcdVersions.Server,
@@ -47,7 +47,7 @@ internal static class MaintenanceService
             RaftIndex = status.CommitIndex,
             RaftAppliedIndex = status.AppliedIndex,
             IsLearner = standing.Role == NodeRole.Learner,
-            DowngradeInfo = new Pb.DowngradeInfo(),
+            DowngradeInfo = new V3.DowngradeInfo(),
         };
         if (standing.LeaderMember == 0)
             reply.Errors.Add(EtcdErrors.NoLeader.Message);
@@ -57,19 +57,19 @@ internal static class MaintenanceService
     }
 
     // Merges reclaim space continuously, so there is nothing to do.
-    private static ValueTask<IMessage> DefragmentAsync(EtcdCall call, Pb.DefragmentRequest request) => new(new Pb.DefragmentResponse());
+    private static ValueTask<IMessage> DefragmentAsync(EtcdCall call, V3.DefragmentRequest request) => new(new V3.DefragmentResponse());
 
     // etcd hashes its database file. Here that is the hash of all revisions.
-    private static async ValueTask<IMessage> HashAsync(EtcdCall call, Pb.HashRequest request)
+    private static async ValueTask<IMessage> HashAsync(EtcdCall call, V3.HashRequest request)
     {
         var result = await call.Node.HashOfRevisionsAsync(Revision.None, call.Cancellation);
-        return new Pb.HashResponse { Header = call.HeaderAt(result.Revision).ToMessage(), Hash = result.Hash };
+        return new V3.HashResponse { Header = call.HeaderAt(result.Revision).ToMessage(), Hash = result.Hash };
     }
 
-    private static async ValueTask<IMessage> HashKeysAsync(EtcdCall call, Pb.HashKVRequest request)
+    private static async ValueTask<IMessage> HashKeysAsync(EtcdCall call, V3.HashKVRequest request)
     {
         var result = await call.Node.HashOfRevisionsAsync(new Revision(request.Revision), call.Cancellation);
-        return new Pb.HashKVResponse
+        return new V3.HashKVResponse
         {
             Header = call.HeaderAt(result.Revision).ToMessage(),
             Hash = result.Hash,
@@ -78,7 +78,7 @@ internal static class MaintenanceService
         };
     }
 
-    private static async ValueTask<IMessage> MoveLeaderAsync(EtcdCall call, Pb.MoveLeaderRequest request)
+    private static async ValueTask<IMessage> MoveLeaderAsync(EtcdCall call, V3.MoveLeaderRequest request)
     {
         var standing = call.Standing;
         if (standing.LeaderMember != standing.Member || standing.Role != NodeRole.Leader)
@@ -95,17 +95,17 @@ internal static class MaintenanceService
             throw new GrpcException(GrpcStatusCode.Unknown, "etcdserver: request timed out, leader transfer took too long");
         }
 
-        return new Pb.MoveLeaderResponse();
+        return new V3.MoveLeaderResponse();
     }
 
     // There is no older version to downgrade to. Cancelling always succeeds.
-    private static ValueTask<IMessage> DowngradeAsync(EtcdCall call, Pb.DowngradeRequest request)
+    private static ValueTask<IMessage> DowngradeAsync(EtcdCall call, V3.DowngradeRequest request)
     {
         switch (request.Action)
         {
-            case Pb.DowngradeRequest.Types.DowngradeAction.Cancel:
-                return new(new Pb.DowngradeResponse { Header = call.Header().ToMessage(), Version = EtcdVersions.Cluster });
-            case Pb.DowngradeRequest.Types.DowngradeAction.Validate or Pb.DowngradeRequest.Types.DowngradeAction.Enable:
+            case V3.DowngradeRequest.Types.DowngradeAction.Cancel:
+                return new(new V3.DowngradeResponse { Header = call.Header().ToMessage(), Version = EtcdVersions.Cluster });
+            case V3.DowngradeRequest.Types.DowngradeAction.Validate or V3.DowngradeRequest.Types.DowngradeAction.Enable:
                 throw new GrpcException(
                     Version.TryParse(request.Version, out _) ? EtcdErrors.InvalidDowngradeTarget : EtcdErrors.WrongDowngradeVersion);
             default:

@@ -3,7 +3,7 @@ using Google.Protobuf.Reflection;
 using Lutra.Protocol.Etcd;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Etcd.Grpc;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Etcd.Reflection;
 
@@ -15,9 +15,9 @@ internal static class ReflectionService
 
     private static readonly FileDescriptor[] Files =
     [
-        AsAlpha(Pb.ReflectionReflection.Descriptor),
-        Pb.RpcReflection.Descriptor, Pb.V3LockReflection.Descriptor, Pb.V3ElectionReflection.Descriptor, Pb.HealthReflection.Descriptor,
-        Pb.ReflectionReflection.Descriptor, Pb.KvReflection.Descriptor, Pb.AuthReflection.Descriptor,
+        AsAlpha(V3.ReflectionReflection.Descriptor),
+        V3.RpcReflection.Descriptor, V3.V3LockReflection.Descriptor, V3.V3ElectionReflection.Descriptor, V3.HealthReflection.Descriptor,
+        V3.ReflectionReflection.Descriptor, V3.KvReflection.Descriptor, V3.AuthReflection.Descriptor,
     ];
 
     public static IEnumerable<EtcdMethod> Methods =>
@@ -45,7 +45,7 @@ internal static class ReflectionService
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation, call.Api.Stopping);
         while (await requests.ReadAsync(stop.Token))
         {
-            var request = ProtoMethod.Parse(Pb.ServerReflectionRequest.Parser, requests.Message);
+            var request = ProtoMethod.Parse(V3.ServerReflectionRequest.Parser, requests.Message);
             var reply = Answer(call.Api, request);
             (reply.ValidHost, reply.OriginalRequest) = (request.Host, request);
             await call.SendAsync(reply);
@@ -54,33 +54,33 @@ internal static class ReflectionService
         }
     }
 
-    private static Pb.ServerReflectionResponse Answer(EtcdApi api, Pb.ServerReflectionRequest request) => request.MessageRequestCase switch
+    private static V3.ServerReflectionResponse Answer(EtcdApi api, V3.ServerReflectionRequest request) => request.MessageRequestCase switch
     {
-        Pb.ServerReflectionRequest.MessageRequestOneofCase.ListServices => List(api),
-        Pb.ServerReflectionRequest.MessageRequestOneofCase.FileByFilename =>
+        V3.ServerReflectionRequest.MessageRequestOneofCase.ListServices => List(api),
+        V3.ServerReflectionRequest.MessageRequestOneofCase.FileByFilename =>
             Describe(Files.FirstOrDefault(file => file.Name == request.FileByFilename), request.FileByFilename),
-        Pb.ServerReflectionRequest.MessageRequestOneofCase.FileContainingSymbol =>
+        V3.ServerReflectionRequest.MessageRequestOneofCase.FileContainingSymbol =>
             Describe(Files.FirstOrDefault(file => Holds(file, request.FileContainingSymbol)), request.FileContainingSymbol),
-        Pb.ServerReflectionRequest.MessageRequestOneofCase.AllExtensionNumbersOfType when Files.Any(file => Holds(file, request.AllExtensionNumbersOfType)) =>
+        V3.ServerReflectionRequest.MessageRequestOneofCase.AllExtensionNumbersOfType when Files.Any(file => Holds(file, request.AllExtensionNumbersOfType)) =>
             new() { AllExtensionNumbersResponse = new() { BaseTypeName = request.AllExtensionNumbersOfType } },
-        Pb.ServerReflectionRequest.MessageRequestOneofCase.AllExtensionNumbersOfType => NotFound(request.AllExtensionNumbersOfType),
-        Pb.ServerReflectionRequest.MessageRequestOneofCase.FileContainingExtension => NotFound(request.FileContainingExtension.ContainingType),
+        V3.ServerReflectionRequest.MessageRequestOneofCase.AllExtensionNumbersOfType => NotFound(request.AllExtensionNumbersOfType),
+        V3.ServerReflectionRequest.MessageRequestOneofCase.FileContainingExtension => NotFound(request.FileContainingExtension.ContainingType),
         _ => throw new GrpcException(GrpcStatusCode.InvalidArgument, "unknown reflection request"),
     };
 
-    private static Pb.ServerReflectionResponse List(EtcdApi api)
+    private static V3.ServerReflectionResponse List(EtcdApi api)
     {
-        var list = new Pb.ListServiceResponse();
-        list.Service.AddRange(api.Services.Order(StringComparer.Ordinal).Select(name => new Pb.ServiceResponse { Name = name }));
+        var list = new V3.ListServiceResponse();
+        list.Service.AddRange(api.Services.Order(StringComparer.Ordinal).Select(name => new V3.ServiceResponse { Name = name }));
         return new() { ListServicesResponse = list };
     }
 
     // The file and its imports.
-    private static Pb.ServerReflectionResponse Describe(FileDescriptor? file, string name)
+    private static V3.ServerReflectionResponse Describe(FileDescriptor? file, string name)
     {
         if (file is null)
             return NotFound(name);
-        var found = new Pb.FileDescriptorResponse { FileDescriptorProto = { file.SerializedData } };
+        var found = new V3.FileDescriptorResponse { FileDescriptorProto = { file.SerializedData } };
         found.FileDescriptorProto.AddRange(file.Dependencies.Select(dependency => dependency.SerializedData));
         return new() { FileDescriptorResponse = found };
     }
@@ -94,6 +94,6 @@ internal static class ReflectionService
         message.FullName == symbol || message.NestedTypes.Any(nested => Holds(nested, symbol)) || message.EnumTypes.Any(one => one.FullName == symbol)
         || message.Fields.InDeclarationOrder().Any(field => field.FullName == symbol);
 
-    private static Pb.ServerReflectionResponse NotFound(string name) =>
+    private static V3.ServerReflectionResponse NotFound(string name) =>
         new() { ErrorResponse = new() { ErrorCode = (int)GrpcStatusCode.NotFound, ErrorMessage = $"not found: {name}" } };
 }

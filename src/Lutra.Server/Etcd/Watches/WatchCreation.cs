@@ -1,6 +1,6 @@
 using Lutra.Protocol.Etcd;
 using Lutra.Server.Etcd.Wire;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Etcd.Watches;
 
@@ -12,14 +12,14 @@ internal readonly record struct WatchCreation(WatchOperation Operation, string? 
     private static readonly byte[] FirstKey = [0];
 
     /// <summary>An empty key means the smallest one, so together with an end of one zero byte it means all keys.</summary>
-    public static KeyRange RangeOf(Pb.WatchCreateRequest request) => KeyRangeProto.Of(request.Key.IsEmpty ? FirstKey : request.Key.Memory, request.RangeEnd.Memory);
+    public static KeyRange RangeOf(V3.WatchCreateRequest request) => KeyRangeProto.Of(request.Key.IsEmpty ? FirstKey : request.Key.Memory, request.RangeEnd.Memory);
 
-    public static WatchCreation Of(Pb.WatchCreateRequest request)
+    public static WatchCreation Of(V3.WatchCreateRequest request)
     {
         var range = RangeOf(request);
         var operation = new WatchOperation(
-            range, new Revision(Math.Max(request.StartRevision, 0)), request.PrevKv, request.Filters.Contains(Pb.WatchCreateRequest.Types.FilterType.Noput),
-            request.Filters.Contains(Pb.WatchCreateRequest.Types.FilterType.Nodelete))
+            range, new Revision(Math.Max(request.StartRevision, 0)), request.PrevKv, request.Filters.Contains(V3.WatchCreateRequest.Types.FilterType.Noput),
+            request.Filters.Contains(V3.WatchCreateRequest.Types.FilterType.Nodelete))
         {
             AllowPartialRevisions = true,
         };

@@ -1,7 +1,7 @@
 using Lutra.Abstractions.Threading;
 using Lutra.Node.Admission;
 using Lutra.Server.Etcd.Grpc;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Etcd.Watches;
 
@@ -10,11 +10,11 @@ namespace Lutra.Server.Etcd.Watches;
 internal sealed class WatchRequestReader(MessageReader messages, ClientAccount client, Action wake, CancellationToken stop)
 {
     // Its result is null after the last request.
-    private Task<Pb.WatchRequest?>? next;
+    private Task<V3.WatchRequest?>? next;
     private int chargedBytes;
 
     /// <summary>Returns null if there is no request now. Throws if reading failed.</summary>
-    public Pb.WatchRequest? TryTake()
+    public V3.WatchRequest? TryTake()
     {
         if (next is null && (next = ReadAsync()) is { IsCompleted: false })
             next.GetAwaiter().UnsafeOnCompleted(() => Boundary.Unowned.Run(wake));
@@ -31,12 +31,12 @@ internal sealed class WatchRequestReader(MessageReader messages, ClientAccount c
         SetCharge(0);
     }
 
-    private async Task<Pb.WatchRequest?> ReadAsync()
+    private async Task<V3.WatchRequest?> ReadAsync()
     {
         SetCharge(0);
         if (!await messages.ReadAsync(stop))
             return null;
-        var (request, sizeBytes) = (ProtoMethod.Parse(Pb.WatchRequest.Parser, messages.Message), messages.Message.Length);
+        var (request, sizeBytes) = (ProtoMethod.Parse(V3.WatchRequest.Parser, messages.Message), messages.Message.Length);
         messages.Release();
         SetCharge(sizeBytes);
         return request;

@@ -7,7 +7,7 @@ using Lutra.Protocol.Etcd;
 using Lutra.Protocol.Http;
 using Lutra.Server.Calls;
 using Lutra.Server.Etcd.Grpc;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Etcd.Watches;
 
@@ -92,13 +92,13 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
             worked = true;
             switch (request.RequestUnionCase)
             {
-                case Pb.WatchRequest.RequestUnionOneofCase.CreateRequest:
+                case V3.WatchRequest.RequestUnionOneofCase.CreateRequest:
                     await CreateAsync(request.CreateRequest);
                     break;
-                case Pb.WatchRequest.RequestUnionOneofCase.CancelRequest:
+                case V3.WatchRequest.RequestUnionOneofCase.CancelRequest:
                     Cancel(request.CancelRequest.WatchId);
                     break;
-                case Pb.WatchRequest.RequestUnionOneofCase.ProgressRequest:
+                case V3.WatchRequest.RequestUnionOneofCase.ProgressRequest:
                     sender.RequestProgress(call.Node.Revision);
                     break;
             }
@@ -107,7 +107,7 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
         return worked;
     }
 
-    private async ValueTask CreateAsync(Pb.WatchCreateRequest request)
+    private async ValueTask CreateAsync(V3.WatchCreateRequest request)
     {
         CallerNode node;
         ClientLoad? load = null;

@@ -6,7 +6,7 @@ using Lutra.Node.Watches;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Watches;
 using Lutra.Server.Etcd.Wire;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Simulation.Workloads.Watches;
 
@@ -125,7 +125,7 @@ internal sealed class StreamedWatch
     {
         foreach (var message in replies.TakeAll())
         {
-            var response = Pb.WatchResponse.Parser.ParseFrom(message.WrittenSpan);
+            var response = V3.WatchResponse.Parser.ParseFrom(message.WrittenSpan);
             if (response.WatchId == OtherId)
                 continue;
             if (response.Canceled)

@@ -1,6 +1,6 @@
 using Google.Protobuf;
 using Lutra.Server.Tests.Etcd;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Acceptance.Etcd.Differential;
 
@@ -10,13 +10,13 @@ internal sealed class History : IDisposable
     private static readonly ByteString First = ByteString.CopyFrom(0);
 
     private readonly StoreSide side;
-    private readonly List<Pb.Event> events = [];
+    private readonly List<V3.Event> events = [];
     private GrpcStream stream;
     private long upTo;
 
     private History(StoreSide side, GrpcStream stream) => (this.side, this.stream, upTo) = (side, stream, side.Revision);
 
-    public IReadOnlyList<Pb.Event> Events => events;
+    public IReadOnlyList<V3.Event> Events => events;
 
     /// <summary>The revisions that were compacted before the watch was resumed.</summary>
     public HashSet<long> Missed { get; } = [];
@@ -36,7 +36,7 @@ internal sealed class History : IDisposable
     {
         while (upTo < revision)
         {
-            var reply = await stream.ReadAsync<Pb.WatchResponse>();
+            var reply = await stream.ReadAsync<V3.WatchResponse>();
             if (reply is null || reply.Canceled)
                 throw new InvalidOperationException($"The watch of all keys ended: {reply}");
             events.AddRange(reply.Events);
@@ -46,7 +46,7 @@ internal sealed class History : IDisposable
 
     /// <summary>How many events a watch must receive.</summary>
     /// <param name="create">With the numbers of this run.</param>
-    public int Count(Pb.WatchCreateRequest create, long since, Func<Pb.Event, bool> counts) => events.Count(one => counts(one) &&
+    public int Count(V3.WatchCreateRequest create, long since, Func<V3.Event, bool> counts) => events.Count(one => counts(one) &&
         one.Kv.ModRevision >= (create.StartRevision == 0 ? since : create.StartRevision) && Covers(create, one.Kv.Key)
         && !create.Filters.Any(filter => (int)filter == (int)one.Type));
 
@@ -55,13 +55,13 @@ internal sealed class History : IDisposable
     private static async Task<GrpcStream> WatchAsync(StoreSide side, long from)
     {
         var stream = side.Client.OpenAtOnce("/etcdserverpb.Watch/Watch");
-        var create = new Pb.WatchCreateRequest { Key = First, RangeEnd = First, StartRevision = from, PrevKv = true };
-        await stream.SendAsync(new Pb.WatchRequest { CreateRequest = create });
-        await stream.ReadAsync<Pb.WatchResponse>();
+        var create = new V3.WatchCreateRequest { Key = First, RangeEnd = First, StartRevision = from, PrevKv = true };
+        await stream.SendAsync(new V3.WatchRequest { CreateRequest = create });
+        await stream.ReadAsync<V3.WatchResponse>();
         return stream;
     }
 
-    private static bool Covers(Pb.WatchCreateRequest create, ByteString key)
+    private static bool Covers(V3.WatchCreateRequest create, ByteString key)
     {
         var from = create.Key.IsEmpty ? First : create.Key;
         var order = key.Span.SequenceCompareTo(from.Span);

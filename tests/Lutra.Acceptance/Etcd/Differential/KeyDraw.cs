@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Acceptance.Etcd.Differential;
 
@@ -43,9 +43,9 @@ internal sealed class KeyDraw(int seed)
     /// </summary>
     public IEnumerable<CallStep> Large()
     {
-        var several = new Pb.TxnRequest();
+        var several = new V3.TxnRequest();
         for (var number = 0; number < 3; number++)
-            several.Success.Add(new Pb.RequestOp { RequestPut = new Pb.PutRequest { Key = keys[number], Value = Filled('l', 300_000 + random.Next(200_000)) } });
+            several.Success.Add(new V3.RequestOp { RequestPut = new V3.PutRequest { Key = keys[number], Value = Filled('l', 300_000 + random.Next(200_000)) } });
         made += 3;
         return [new CallStep(Service + "Txn", several), new CallStep(Service + "Txn", several), new CallStep(Service + "DeleteRange", All())];
     }
@@ -92,26 +92,26 @@ internal sealed class KeyDraw(int seed)
 
     private static ByteString Filled(char with, int bytes) => ByteString.CopyFrom([.. Enumerable.Repeat((byte)with, bytes)]);
 
-    private static Pb.DeleteRangeRequest All() => new() { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) };
+    private static V3.DeleteRangeRequest All() => new() { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) };
 
-    private Pb.RangeRequest RangeRequest(bool mayBeWrong)
+    private V3.RangeRequest RangeRequest(bool mayBeWrong)
     {
         var (key, end) = Range();
-        var request = new Pb.RangeRequest { Key = key, RangeEnd = end, Serializable = random.Next(4) == 0, KeysOnly = random.Next(5) == 0, CountOnly = random.Next(6) == 0 };
+        var request = new V3.RangeRequest { Key = key, RangeEnd = end, Serializable = random.Next(4) == 0, KeysOnly = random.Next(5) == 0, CountOnly = random.Next(6) == 0 };
         if (random.Next(3) == 0)
             request.Revision = Revision();
         if (random.Next(3) == 0)
             request.Limit = random.Next(-1, 6);
         if (random.Next(3) == 0)
         {
-            request.SortOrder = (Pb.RangeRequest.Types.SortOrder)random.Next(3);
-            request.SortTarget = (Pb.RangeRequest.Types.SortTarget)random.Next(5);
+            request.SortOrder = (V3.RangeRequest.Types.SortOrder)random.Next(3);
+            request.SortTarget = (V3.RangeRequest.Types.SortTarget)random.Next(5);
         }
 
         // With a limit and no order, etcd sorts only the keys that it fetched, the first ones and one more. Lutra sorts the whole range on
         // purpose.
-        if (request.Limit > 0 && request.SortOrder == Pb.RangeRequest.Types.SortOrder.None)
-            request.SortTarget = Pb.RangeRequest.Types.SortTarget.Key;
+        if (request.Limit > 0 && request.SortOrder == V3.RangeRequest.Types.SortOrder.None)
+            request.SortTarget = V3.RangeRequest.Types.SortTarget.Key;
         if (random.Next(8) == 0)
             request.MinModRevision = Revision();
         if (random.Next(8) == 0)
@@ -123,13 +123,13 @@ internal sealed class KeyDraw(int seed)
 
         // An invalid target crashes etcd 3.4.23.
         if (mayBeWrong && random.Next(60) == 0)
-            request.SortOrder = (Pb.RangeRequest.Types.SortOrder)random.Next(3, 9);
+            request.SortOrder = (V3.RangeRequest.Types.SortOrder)random.Next(3, 9);
         return request;
     }
 
-    private Pb.PutRequest Put(IReadOnlyList<long> leases)
+    private V3.PutRequest Put(IReadOnlyList<long> leases)
     {
-        var request = new Pb.PutRequest { Key = Key(), Value = Value(), PrevKv = random.Next(3) == 0, IgnoreValue = random.Next(12) == 0, IgnoreLease = random.Next(12) == 0 };
+        var request = new V3.PutRequest { Key = Key(), Value = Value(), PrevKv = random.Next(3) == 0, IgnoreValue = random.Next(12) == 0, IgnoreLease = random.Next(12) == 0 };
         if (request.IgnoreValue && random.Next(4) != 0)
             request.Value = ByteString.Empty;
         if (random.Next(4) == 0 && (!request.IgnoreLease || random.Next(4) == 0))
@@ -137,15 +137,15 @@ internal sealed class KeyDraw(int seed)
         return request;
     }
 
-    private Pb.DeleteRangeRequest Delete()
+    private V3.DeleteRangeRequest Delete()
     {
         var (key, end) = Range();
-        return new Pb.DeleteRangeRequest { Key = key, RangeEnd = end, PrevKv = random.Next(2) == 0 };
+        return new V3.DeleteRangeRequest { Key = key, RangeEnd = end, PrevKv = random.Next(2) == 0 };
     }
 
     // For etcd, a delete to the end of the store never conflicts with other operations, and a put beside it that keeps the value or lease
     // crashes 3.4.23. So it is never drawn.
-    private Pb.DeleteRangeRequest DeleteWithin()
+    private V3.DeleteRangeRequest DeleteWithin()
     {
         var request = Delete();
         if (request.RangeEnd is [0])
@@ -153,10 +153,10 @@ internal sealed class KeyDraw(int seed)
         return request;
     }
 
-    private Pb.TxnRequest Transaction(IReadOnlyList<long> leases, int depth)
+    private V3.TxnRequest Transaction(IReadOnlyList<long> leases, int depth)
     {
         made++;
-        var request = new Pb.TxnRequest();
+        var request = new V3.TxnRequest();
         for (var compares = random.Next(3); compares > 0; compares--)
             request.Compare.Add(Compare(leases));
         for (var operations = random.Next(4); operations > 0; operations--)
@@ -166,34 +166,34 @@ internal sealed class KeyDraw(int seed)
 
         // More operations than allowed.
         if (depth == 0 && random.Next(80) == 0)
-            request.Success.AddRange(Enumerable.Range(0, random.Next(126, 131)).Select(_ => new Pb.RequestOp { RequestRange = new Pb.RangeRequest { Key = keys[0] } }));
+            request.Success.AddRange(Enumerable.Range(0, random.Next(126, 131)).Select(_ => new V3.RequestOp { RequestRange = new V3.RangeRequest { Key = keys[0] } }));
         return request;
     }
 
-    private Pb.RequestOp Operation(IReadOnlyList<long> leases, int depth) => random.Next(20) switch
+    private V3.RequestOp Operation(IReadOnlyList<long> leases, int depth) => random.Next(20) switch
     {
-        < 7 => new Pb.RequestOp { RequestPut = Put(leases) },
-        < 12 => new Pb.RequestOp { RequestRange = RangeRequest(mayBeWrong: false) },
-        < 16 => new Pb.RequestOp { RequestDeleteRange = DeleteWithin() },
-        < 19 when depth < 3 => new Pb.RequestOp { RequestTxn = Transaction(leases, depth + 1) },
-        19 when random.Next(4) == 0 => new Pb.RequestOp(),
-        _ => new Pb.RequestOp { RequestPut = Put(leases) },
+        < 7 => new V3.RequestOp { RequestPut = Put(leases) },
+        < 12 => new V3.RequestOp { RequestRange = RangeRequest(mayBeWrong: false) },
+        < 16 => new V3.RequestOp { RequestDeleteRange = DeleteWithin() },
+        < 19 when depth < 3 => new V3.RequestOp { RequestTxn = Transaction(leases, depth + 1) },
+        19 when random.Next(4) == 0 => new V3.RequestOp(),
+        _ => new V3.RequestOp { RequestPut = Put(leases) },
     };
 
-    private Pb.Compare Compare(IReadOnlyList<long> leases)
+    private V3.Compare Compare(IReadOnlyList<long> leases)
     {
         var (key, end) = random.Next(3) == 0 ? Range() : (Key(), ByteString.Empty);
-        var compare = new Pb.Compare
+        var compare = new V3.Compare
         {
             Key = key,
             RangeEnd = end,
-            Result = (Pb.Compare.Types.CompareResult)(random.Next(40) == 0 ? 7 : random.Next(4)),
-            Target = (Pb.Compare.Types.CompareTarget)(random.Next(40) == 0 ? 9 : random.Next(5)),
+            Result = (V3.Compare.Types.CompareResult)(random.Next(40) == 0 ? 7 : random.Next(4)),
+            Target = (V3.Compare.Types.CompareTarget)(random.Next(40) == 0 ? 9 : random.Next(5)),
         };
 
         // The order of two ids that the stores chose is random.
-        if (compare.Target == Pb.Compare.Types.CompareTarget.Lease && leases.Any(Places.IsChosenLease))
-            compare.Result = (Pb.Compare.Types.CompareResult)(random.Next(2) * 3);
+        if (compare.Target == V3.Compare.Types.CompareTarget.Lease && leases.Any(Places.IsChosenLease))
+            compare.Result = (V3.Compare.Types.CompareResult)(random.Next(2) * 3);
 
         // Usually what fits the target.
         switch (random.Next(10) == 0 ? random.Next(6) : (int)compare.Target)

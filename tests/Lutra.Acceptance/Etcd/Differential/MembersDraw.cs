@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Acceptance.Etcd.Differential;
 
@@ -22,29 +22,29 @@ internal sealed class MembersDraw(int seed)
         var id = (ulong)member;
         return new PassingStep(
         [
-            new CallStep(Service + "MemberAdd", new Pb.MemberAddRequest { PeerURLs = { url }, IsLearner = true }, member),
+            new CallStep(Service + "MemberAdd", new V3.MemberAddRequest { PeerURLs = { url }, IsLearner = true }, member),
             .. Enumerable.Range(0, random.Next(5)).Select(_ => While(id, url)),
-            .. random.Next(4) == 0 ? [Call("MemberUpdate", new Pb.MemberUpdateRequest { ID = id, PeerURLs = { Url() } })] : Array.Empty<CallStep>(),
-            Call("MemberRemove", new Pb.MemberRemoveRequest { ID = id }),
+            .. random.Next(4) == 0 ? [Call("MemberUpdate", new V3.MemberUpdateRequest { ID = id, PeerURLs = { Url() } })] : Array.Empty<CallStep>(),
+            Call("MemberRemove", new V3.MemberRemoveRequest { ID = id }),
             .. Enumerable.Range(0, random.Next(3)).Select(_ => After(id)),
         ]);
     }
 
     private CallStep While(ulong id, string url) => random.Next(7) switch
     {
-        0 => Call("MemberAdd", new Pb.MemberAddRequest { PeerURLs = { url }, IsLearner = random.Next(2) == 0 }),
-        1 => Call("MemberAdd", new Pb.MemberAddRequest { PeerURLs = { $"{url}0" }, IsLearner = true }),
-        2 => Call("MemberPromote", new Pb.MemberPromoteRequest { ID = id }),
-        3 => new CallStep("/etcdserverpb.Maintenance/MoveLeader", new Pb.MoveLeaderRequest { TargetID = id }),
-        _ => Call("MemberList", new Pb.MemberListRequest { Linearizable = random.Next(2) == 0 }),
+        0 => Call("MemberAdd", new V3.MemberAddRequest { PeerURLs = { url }, IsLearner = random.Next(2) == 0 }),
+        1 => Call("MemberAdd", new V3.MemberAddRequest { PeerURLs = { $"{url}0" }, IsLearner = true }),
+        2 => Call("MemberPromote", new V3.MemberPromoteRequest { ID = id }),
+        3 => new CallStep("/etcdserverpb.Maintenance/MoveLeader", new V3.MoveLeaderRequest { TargetID = id }),
+        _ => Call("MemberList", new V3.MemberListRequest { Linearizable = random.Next(2) == 0 }),
     };
 
     private CallStep After(ulong id) => random.Next(4) switch
     {
-        0 => Call("MemberRemove", new Pb.MemberRemoveRequest { ID = id }),
-        1 => Call("MemberPromote", new Pb.MemberPromoteRequest { ID = id }),
-        2 => Call("MemberUpdate", new Pb.MemberUpdateRequest { ID = id, PeerURLs = { Url() } }),
-        _ => Call("MemberList", new Pb.MemberListRequest { Linearizable = random.Next(2) == 0 }),
+        0 => Call("MemberRemove", new V3.MemberRemoveRequest { ID = id }),
+        1 => Call("MemberPromote", new V3.MemberPromoteRequest { ID = id }),
+        2 => Call("MemberUpdate", new V3.MemberUpdateRequest { ID = id, PeerURLs = { Url() } }),
+        _ => Call("MemberList", new V3.MemberListRequest { Linearizable = random.Next(2) == 0 }),
     };
 
     private string Url() => Places.PeerUrl(random.Next(3000, 9000));

@@ -1,12 +1,12 @@
 using Google.Protobuf;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Acceptance.Etcd.Differential;
 
 /// <summary>The parts of responses, and which of them always differ between two stores.</summary>
 internal static class Replies
 {
-    private static readonly Dictionary<string, MessageParser> Parsers = Pb.RpcReflection.Descriptor.Services
+    private static readonly Dictionary<string, MessageParser> Parsers = V3.RpcReflection.Descriptor.Services
         .SelectMany(service => service.Methods)
         .ToDictionary(method => $"/{method.Service.FullName}/{method.Name}", method => method.OutputType.Parser);
 
@@ -18,7 +18,7 @@ internal static class Replies
     /// <param name="member">The store's own id.</param>
     public static IMessage WithoutNature(IMessage reply, ulong member)
     {
-        if (reply.Descriptor.FindFieldByName("header")?.Accessor.GetValue(reply) is Pb.ResponseHeader header)
+        if (reply.Descriptor.FindFieldByName("header")?.Accessor.GetValue(reply) is V3.ResponseHeader header)
         {
             header.ClusterId = Sign(header.ClusterId);
             header.MemberId = header.MemberId == member ? 1 : header.MemberId;
@@ -27,35 +27,35 @@ internal static class Replies
 
         switch (reply)
         {
-            case Pb.LeaseTimeToLiveResponse lease:
+            case V3.LeaseTimeToLiveResponse lease:
                 lease.TTL = lease.TTL >= 0 && lease.GrantedTTL - lease.TTL is >= 0 and < 30 ? lease.GrantedTTL : lease.TTL;
                 Order(lease.Keys, lease.Keys.OrderBy(key => key.ToBase64(), StringComparer.Ordinal));
                 break;
-            case Pb.LeaseLeasesResponse list:
+            case V3.LeaseLeasesResponse list:
                 Order(list.Leases, list.Leases.OrderBy(lease => lease.ID));
                 break;
-            case Pb.MemberListResponse list:
+            case V3.MemberListResponse list:
                 Show(list.Members, member);
                 break;
-            case Pb.MemberAddResponse added:
+            case V3.MemberAddResponse added:
                 Show(added.Members, member);
                 break;
-            case Pb.MemberRemoveResponse removed:
+            case V3.MemberRemoveResponse removed:
                 Show(removed.Members, member);
                 break;
-            case Pb.MemberUpdateResponse updated:
+            case V3.MemberUpdateResponse updated:
                 Show(updated.Members, member);
                 break;
-            case Pb.MemberPromoteResponse promoted:
+            case V3.MemberPromoteResponse promoted:
                 Show(promoted.Members, member);
                 break;
-            case Pb.AuthenticateResponse { Token.Length: > 0 } entered:
+            case V3.AuthenticateResponse { Token.Length: > 0 } entered:
                 entered.Token = "token";
                 break;
-            case Pb.HashResponse hash:
+            case V3.HashResponse hash:
                 hash.Hash = 0;
                 break;
-            case Pb.StatusResponse status:
+            case V3.StatusResponse status:
                 (status.DbSize, status.DbSizeInUse) = (Math.Sign(status.DbSize), Math.Sign(status.DbSizeInUse));
                 (status.RaftIndex, status.RaftAppliedIndex, status.RaftTerm) = (Sign(status.RaftIndex), Sign(status.RaftAppliedIndex), Sign(status.RaftTerm));
                 status.Leader = status.Leader == member ? 1 : status.Leader;
@@ -69,14 +69,14 @@ internal static class Replies
     public static string WithoutSize(string refusal) =>
         refusal.StartsWith("grpc: received message larger", StringComparison.Ordinal) ? refusal[..refusal.IndexOf('(', StringComparison.Ordinal)] : refusal;
 
-    private static void Show(Google.Protobuf.Collections.RepeatedField<Pb.Member> members, ulong own)
+    private static void Show(Google.Protobuf.Collections.RepeatedField<V3.Member> members, ulong own)
     {
         foreach (var one in members)
             Own(one, own);
         Order(members, members.OrderBy(one => one.ID));
     }
 
-    private static void Own(Pb.Member shown, ulong member)
+    private static void Own(V3.Member shown, ulong member)
     {
         if (shown.ID != member)
             return;

@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Acceptance.Etcd.Differential;
 
@@ -45,7 +45,7 @@ internal sealed record KeepAliveStep(IReadOnlyList<long> Leases) : Step
 }
 
 /// <summary>Opens watches on one stream, writes meanwhile, reads all events and cancels the watches.</summary>
-internal sealed record WatchStep(IReadOnlyList<Pb.WatchCreateRequest> Creates, IReadOnlyList<CallStep> Meanwhile) : Step
+internal sealed record WatchStep(IReadOnlyList<V3.WatchCreateRequest> Creates, IReadOnlyList<CallStep> Meanwhile) : Step
 {
     /// <summary>Whether it requests progress after all events.</summary>
     public bool AsksProgress { get; init; }

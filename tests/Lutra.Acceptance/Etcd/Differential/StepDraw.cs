@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Acceptance.Etcd.Differential;
 
@@ -40,9 +40,9 @@ internal sealed class StepDraw
                 case < 60: sequence.AddRange(Rare()); break;
                 case < 64: sequence.Add(Compaction()); break;
                 case < 72: sequence.AddRange(Grant()); break;
-                case < 76: sequence.Add(MaybeAsJson(Call(Leases + "LeaseRevoke", new Pb.LeaseRevokeRequest { ID = keys.Lease(leases) }))); break;
-                case < 80: sequence.Add(MaybeAsJson(Call(Leases + "LeaseTimeToLive", new Pb.LeaseTimeToLiveRequest { ID = keys.Lease(leases), Keys = random.Next(2) == 0 }))); break;
-                case < 82: sequence.Add(MaybeAsJson(Call(Leases + "LeaseLeases", new Pb.LeaseLeasesRequest()))); break;
+                case < 76: sequence.Add(MaybeAsJson(Call(Leases + "LeaseRevoke", new V3.LeaseRevokeRequest { ID = keys.Lease(leases) }))); break;
+                case < 80: sequence.Add(MaybeAsJson(Call(Leases + "LeaseTimeToLive", new V3.LeaseTimeToLiveRequest { ID = keys.Lease(leases), Keys = random.Next(2) == 0 }))); break;
+                case < 82: sequence.Add(MaybeAsJson(Call(Leases + "LeaseLeases", new V3.LeaseLeasesRequest()))); break;
                 case < 85: sequence.Add(new KeepAliveStep([.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => keys.Lease(leases))])); break;
                 case < 92: sequence.Add(Watch()); break;
                 case < 96: sequence.Add(MaybeAsJson(Maintenance())); break;
@@ -73,7 +73,7 @@ internal sealed class StepDraw
         random.Next(6) == 0 && GatewayClient.Serves(call.Path) && call.Request.CalculateSize() < JsonBytesMax ? call with { ThroughGateway = true } : call;
 
     private CallStep Compaction() => Call(
-        "/etcdserverpb.KV/Compact", new Pb.CompactionRequest { Revision = keys.Revision(), Physical = !(leavesData |= random.Next(4) != 0) });
+        "/etcdserverpb.KV/Compact", new V3.CompactionRequest { Revision = keys.Revision(), Physical = !(leavesData |= random.Next(4) != 0) });
 
     private IEnumerable<Step> Grant()
     {
@@ -90,9 +90,9 @@ internal sealed class StepDraw
         // A lease that expires during the sequence would do so at different times, so it is revoked at once.
         var isShort = random.Next(6) == 0;
         var ttl = isShort ? random.NextInt64(-2, 4) : random.Next(12) == 0 ? 9_000_000_000 + random.Next(-1, 2) : random.NextInt64(600, 9000);
-        yield return new CallStep(Leases + "LeaseGrant", new Pb.LeaseGrantRequest { ID = id, TTL = ttl }, symbol);
+        yield return new CallStep(Leases + "LeaseGrant", new V3.LeaseGrantRequest { ID = id, TTL = ttl }, symbol);
         if (isShort)
-            yield return Call(Leases + "LeaseRevoke", new Pb.LeaseRevokeRequest { ID = lasting });
+            yield return Call(Leases + "LeaseRevoke", new V3.LeaseRevokeRequest { ID = lasting });
         else
             leases.Add(lasting);
     }
@@ -112,13 +112,13 @@ internal sealed class StepDraw
         return new WatchStep(creates, meanwhile) { AsksProgress = random.Next(3) == 0 };
     }
 
-    private Pb.WatchCreateRequest WatchCreate()
+    private V3.WatchCreateRequest WatchCreate()
     {
         // A watch with an invalid range is refused, with special ids.
         var (key, end) = keys.Range();
         if (key.Length > LutraLimits.KeySizeBytesMax || end.Length > LutraLimits.KeySizeBytesMax)
             (key, end) = (ByteString.CopyFromUtf8("a"), ByteString.Empty);
-        var create = new Pb.WatchCreateRequest
+        var create = new V3.WatchCreateRequest
         {
             Key = key,
             RangeEnd = end,
@@ -129,7 +129,7 @@ internal sealed class StepDraw
             WatchId = random.Next(4) == 0 ? random.Next(-4, 4) * 2 : 0,
         };
         if (random.Next(5) == 0)
-            create.Filters.Add((Pb.WatchCreateRequest.Types.FilterType)random.Next(2));
+            create.Filters.Add((V3.WatchCreateRequest.Types.FilterType)random.Next(2));
         return create;
     }
 
@@ -138,15 +138,15 @@ internal sealed class StepDraw
         const string service = "/etcdserverpb.Maintenance/";
         return random.Next(7) switch
         {
-            0 => Call(service + "Status", new Pb.StatusRequest()),
-            1 => Call(service + "Alarm", new Pb.AlarmRequest { Alarm = (Pb.AlarmType)random.Next(3) }),
-            2 => Call(service + "Hash", new Pb.HashRequest()),
-            3 => Call(service + "MoveLeader", new Pb.MoveLeaderRequest { TargetID = (ulong)random.NextInt64(3) }),
-            4 => Call(service + "Defragment", new Pb.DefragmentRequest()),
+            0 => Call(service + "Status", new V3.StatusRequest()),
+            1 => Call(service + "Alarm", new V3.AlarmRequest { Alarm = (V3.AlarmType)random.Next(3) }),
+            2 => Call(service + "Hash", new V3.HashRequest()),
+            3 => Call(service + "MoveLeader", new V3.MoveLeaderRequest { TargetID = (ulong)random.NextInt64(3) }),
+            4 => Call(service + "Defragment", new V3.DefragmentRequest()),
 
             // The hash includes lease ids and, in etcd, if no key is alive, what a background compaction has not removed yet.
-            _ when chosenLeases > 0 || leavesData => Call(service + "Status", new Pb.StatusRequest()),
-            _ => Call(service + "HashKV", new Pb.HashKVRequest { Revision = keys.Revision() }),
+            _ when chosenLeases > 0 || leavesData => Call(service + "Status", new V3.StatusRequest()),
+            _ => Call(service + "HashKV", new V3.HashKVRequest { Revision = keys.Revision() }),
         };
     }
 
@@ -167,12 +167,12 @@ internal sealed class StepDraw
         var none = (ulong)random.NextInt64(1, 100);
         return random.Next(6) switch
         {
-            0 => Call(service + "MemberAdd", new Pb.MemberAddRequest { PeerURLs = { urls }, IsLearner = random.Next(2) == 0 }),
-            1 => Call(service + "MemberRemove", new Pb.MemberRemoveRequest { ID = none }),
-            2 => Call(service + "MemberUpdate", new Pb.MemberUpdateRequest { ID = none, PeerURLs = { "http://localhost:7" } }),
-            3 => Call(service + "MemberPromote", new Pb.MemberPromoteRequest { ID = none }),
-            4 => Call("/etcdserverpb.Nothing/Nothing", new Pb.MemberListRequest()),
-            _ => Call(service + "MemberList", new Pb.MemberListRequest { Linearizable = random.Next(2) == 0 }),
+            0 => Call(service + "MemberAdd", new V3.MemberAddRequest { PeerURLs = { urls }, IsLearner = random.Next(2) == 0 }),
+            1 => Call(service + "MemberRemove", new V3.MemberRemoveRequest { ID = none }),
+            2 => Call(service + "MemberUpdate", new V3.MemberUpdateRequest { ID = none, PeerURLs = { "http://localhost:7" } }),
+            3 => Call(service + "MemberPromote", new V3.MemberPromoteRequest { ID = none }),
+            4 => Call("/etcdserverpb.Nothing/Nothing", new V3.MemberListRequest()),
+            _ => Call(service + "MemberList", new V3.MemberListRequest { Linearizable = random.Next(2) == 0 }),
         };
     }
 

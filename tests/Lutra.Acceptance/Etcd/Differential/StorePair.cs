@@ -1,4 +1,4 @@
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Acceptance.Etcd.Differential;
 
@@ -110,7 +110,7 @@ internal sealed class StorePair(string etcd, string lutra) : IDisposable
 
     private void NoteFloor(CallStep call, Answer answer)
     {
-        if (call.Request is Pb.CompactionRequest compaction && answer.Code == 0)
+        if (call.Request is V3.CompactionRequest compaction && answer.Code == 0)
             floor = theirs.Resolve(compaction).Revision;
     }
 
@@ -191,8 +191,8 @@ internal sealed class StorePair(string etcd, string lutra) : IDisposable
         }
     }
 
-    private static Answer Told(StoreSide side, IEnumerable<Pb.Event> events) =>
-        new(0, "", [side.Symbols(new Pb.WatchResponse { Events = { events } })]);
+    private static Answer Told(StoreSide side, IEnumerable<V3.Event> events) =>
+        new(0, "", [side.Symbols(new V3.WatchResponse { Events = { events } })]);
 }
 
 /// <summary>A difference between two stores.</summary>

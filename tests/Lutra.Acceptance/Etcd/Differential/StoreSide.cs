@@ -1,6 +1,6 @@
 using Google.Protobuf;
 using Lutra.Server.Tests.Etcd;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Acceptance.Etcd.Differential;
 
@@ -26,11 +26,11 @@ internal sealed class StoreSide(string endpoint) : IDisposable
     /// <summary>Removes everything. <see cref="BeginAsync"/> drops the history.</summary>
     public async Task ClearAsync()
     {
-        var list = await client.CallAsync<Pb.LeaseLeasesResponse>("/etcdserverpb.Lease/LeaseLeases", new Pb.LeaseLeasesRequest());
+        var list = await client.CallAsync<V3.LeaseLeasesResponse>("/etcdserverpb.Lease/LeaseLeases", new V3.LeaseLeasesRequest());
         foreach (var lease in list.Leases)
-            await client.TryAsync("/etcdserverpb.Lease/LeaseRevoke", new Pb.LeaseRevokeRequest { ID = lease.ID });
+            await client.TryAsync("/etcdserverpb.Lease/LeaseRevoke", new V3.LeaseRevokeRequest { ID = lease.ID });
         member = list.Header.MemberId;
-        Revision = (await client.CallAsync<Pb.DeleteRangeResponse>("/etcdserverpb.KV/DeleteRange", new Pb.DeleteRangeRequest { Key = First, RangeEnd = First }))
+        Revision = (await client.CallAsync<V3.DeleteRangeResponse>("/etcdserverpb.KV/DeleteRange", new V3.DeleteRangeRequest { Key = First, RangeEnd = First }))
             .Header.Revision;
         chosen.Clear();
     }
@@ -39,8 +39,8 @@ internal sealed class StoreSide(string endpoint) : IDisposable
     public async Task SpendAsync(long revisions)
     {
         for (; revisions > 1; revisions--)
-            await client.CallAsync<Pb.PutResponse>("/etcdserverpb.KV/Put", new Pb.PutRequest { Key = First });
-        await client.CallAsync<Pb.DeleteRangeResponse>("/etcdserverpb.KV/DeleteRange", new Pb.DeleteRangeRequest { Key = First });
+            await client.CallAsync<V3.PutResponse>("/etcdserverpb.KV/Put", new V3.PutRequest { Key = First });
+        await client.CallAsync<V3.DeleteRangeResponse>("/etcdserverpb.KV/DeleteRange", new V3.DeleteRangeRequest { Key = First });
     }
 
     /// <summary>Starts a sequence. Nothing older is visible.</summary>
@@ -48,7 +48,7 @@ internal sealed class StoreSide(string endpoint) : IDisposable
     {
         begin = Revision = revision;
         run++;
-        await client.TryAsync("/etcdserverpb.KV/Compact", new Pb.CompactionRequest { Revision = revision, Physical = true });
+        await client.TryAsync("/etcdserverpb.KV/Compact", new V3.CompactionRequest { Revision = revision, Physical = true });
     }
 
     public async Task<Answer> AskAsync(CallStep call)
@@ -61,9 +61,9 @@ internal sealed class StoreSide(string endpoint) : IDisposable
             : token is null ? await client.TryAsync(call.Path, request)
             : await client.TryAsync(call.Path, request, ("token", token));
         var replies = end.Replies.Select(reply => Replies.Parse(call.Path, reply)).ToArray();
-        if (call.Chosen != 0 && replies is [Pb.LeaseGrantResponse { ID: > 0 } granted])
+        if (call.Chosen != 0 && replies is [V3.LeaseGrantResponse { ID: > 0 } granted])
             chosen[call.Chosen] = granted.ID;
-        if (call.Chosen != 0 && replies is [Pb.MemberAddResponse { Member: { } added }])
+        if (call.Chosen != 0 && replies is [V3.MemberAddResponse { Member: { } added }])
             chosen[call.Chosen] = unchecked((long)added.ID);
         foreach (var reply in replies)
             Note(reply);
@@ -79,14 +79,14 @@ internal sealed class StoreSide(string endpoint) : IDisposable
         var replies = new List<IMessage>();
         foreach (var lease in step.Leases)
         {
-            await stream.SendAsync(new Pb.LeaseKeepAliveRequest { ID = Places.Resolve(lease, chosen) });
-            if (await stream.ReadAsync<Pb.LeaseKeepAliveResponse>() is not { } reply)
+            await stream.SendAsync(new V3.LeaseKeepAliveRequest { ID = Places.Resolve(lease, chosen) });
+            if (await stream.ReadAsync<V3.LeaseKeepAliveResponse>() is not { } reply)
                 return new Answer(stream.End.Status, stream.End.Message, replies);
             replies.Add(Symbols(reply));
         }
 
         stream.CloseSending();
-        while (await stream.ReadAsync<Pb.LeaseKeepAliveResponse>() is { } unasked)
+        while (await stream.ReadAsync<V3.LeaseKeepAliveResponse>() is { } unasked)
             replies.Add(Symbols(unasked));
         return new Answer(stream.End.Status, stream.End.Message, replies);
     }
@@ -101,11 +101,11 @@ internal sealed class StoreSide(string endpoint) : IDisposable
     public async Task EndPassingAsync()
     {
         await Users.RemoveAllAsync();
-        var list = await client.CallAsync<Pb.MemberListResponse>("/etcdserverpb.Cluster/MemberList", new Pb.MemberListRequest());
+        var list = await client.CallAsync<V3.MemberListResponse>("/etcdserverpb.Cluster/MemberList", new V3.MemberListRequest());
         foreach (var other in list.Members.Where(one => one.ID != member))
         {
             await SettleAsync();
-            await client.CallAsync<Pb.MemberRemoveResponse>("/etcdserverpb.Cluster/MemberRemove", new Pb.MemberRemoveRequest { ID = other.ID });
+            await client.CallAsync<V3.MemberRemoveResponse>("/etcdserverpb.Cluster/MemberRemove", new V3.MemberRemoveRequest { ID = other.ID });
         }
     }
 
@@ -113,7 +113,7 @@ internal sealed class StoreSide(string endpoint) : IDisposable
 
     // etcd answers a change of members shortly before its raft library knows that it was applied. It then drops any other change, and never
     // answers it. A write that changes nothing is answered after that moment.
-    private Task SettleAsync() => client.TryAsync("/etcdserverpb.KV/DeleteRange", new Pb.DeleteRangeRequest { Key = NeverWritten });
+    private Task SettleAsync() => client.TryAsync("/etcdserverpb.KV/DeleteRange", new V3.DeleteRangeRequest { Key = NeverWritten });
 
     public void Dispose()
     {
@@ -125,7 +125,7 @@ internal sealed class StoreSide(string endpoint) : IDisposable
 
     private void Note(IMessage reply)
     {
-        if (reply.Descriptor.FindFieldByName("header")?.Accessor.GetValue(reply) is Pb.ResponseHeader header)
+        if (reply.Descriptor.FindFieldByName("header")?.Accessor.GetValue(reply) is V3.ResponseHeader header)
             Revision = Math.Max(Revision, header.Revision);
     }
 }

@@ -1,5 +1,5 @@
 using Lutra.Server.Tests.Etcd;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Acceptance.Etcd.Differential;
 
@@ -16,8 +16,8 @@ internal sealed class StoreUsers(GrpcClient client)
     {
         if (name is null || tokens.TryGetValue(name, out var token))
             return name is null ? null : tokens[name];
-        var end = await client.TryAsync(Auth + "Authenticate", new Pb.AuthenticateRequest { Name = name, Password = name });
-        return end.Status == 0 ? tokens[name] = Pb.AuthenticateResponse.Parser.ParseFrom(end.Replies[0]).Token : null;
+        var end = await client.TryAsync(Auth + "Authenticate", new V3.AuthenticateRequest { Name = name, Password = name });
+        return end.Status == 0 ? tokens[name] = V3.AuthenticateResponse.Parser.ParseFrom(end.Replies[0]).Token : null;
     }
 
     /// <summary>A token was refused. The next request logs in again.</summary>
@@ -28,11 +28,11 @@ internal sealed class StoreUsers(GrpcClient client)
     {
         tokens.Clear();
         if (await TokenAsync(Root) is { } root)
-            await client.TryAsync(Auth + "AuthDisable", new Pb.AuthDisableRequest(), ("token", root));
+            await client.TryAsync(Auth + "AuthDisable", new V3.AuthDisableRequest(), ("token", root));
         tokens.Clear();
-        foreach (var user in (await client.CallAsync<Pb.AuthUserListResponse>(Auth + "UserList", new Pb.AuthUserListRequest())).Users)
-            await client.CallAsync<Pb.AuthUserDeleteResponse>(Auth + "UserDelete", new Pb.AuthUserDeleteRequest { Name = user });
-        foreach (var role in (await client.CallAsync<Pb.AuthRoleListResponse>(Auth + "RoleList", new Pb.AuthRoleListRequest())).Roles)
-            await client.CallAsync<Pb.AuthRoleDeleteResponse>(Auth + "RoleDelete", new Pb.AuthRoleDeleteRequest { Role = role });
+        foreach (var user in (await client.CallAsync<V3.AuthUserListResponse>(Auth + "UserList", new V3.AuthUserListRequest())).Users)
+            await client.CallAsync<V3.AuthUserDeleteResponse>(Auth + "UserDelete", new V3.AuthUserDeleteRequest { Name = user });
+        foreach (var role in (await client.CallAsync<V3.AuthRoleListResponse>(Auth + "RoleList", new V3.AuthRoleListRequest())).Roles)
+            await client.CallAsync<V3.AuthRoleDeleteResponse>(Auth + "RoleDelete", new V3.AuthRoleDeleteRequest { Role = role });
     }
 }

@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Acceptance.Etcd.Differential;
 
@@ -21,11 +21,11 @@ internal sealed class UsersDraw(int seed, KeyDraw keys)
 
     private IEnumerable<CallStep> Enabling() =>
     [
-        Call("UserAdd", new Pb.AuthUserAddRequest { Name = StoreUsers.Root, Password = StoreUsers.Root }),
-        Call("AuthEnable", new Pb.AuthEnableRequest()),
-        Call("RoleAdd", new Pb.AuthRoleAddRequest { Name = StoreUsers.Root }),
-        Call("UserGrantRole", new Pb.AuthUserGrantRoleRequest { User = StoreUsers.Root, Role = StoreUsers.Root }),
-        Call("AuthEnable", new Pb.AuthEnableRequest()),
+        Call("UserAdd", new V3.AuthUserAddRequest { Name = StoreUsers.Root, Password = StoreUsers.Root }),
+        Call("AuthEnable", new V3.AuthEnableRequest()),
+        Call("RoleAdd", new V3.AuthRoleAddRequest { Name = StoreUsers.Root }),
+        Call("UserGrantRole", new V3.AuthUserGrantRoleRequest { User = StoreUsers.Root, Role = StoreUsers.Root }),
+        Call("AuthEnable", new V3.AuthEnableRequest()),
     ];
 
     private CallStep Change(string? caller)
@@ -37,25 +37,25 @@ internal sealed class UsersDraw(int seed, KeyDraw keys)
         var role = Role();
         var call = random.Next(20) switch
         {
-            < 4 => Call("UserAdd", new Pb.AuthUserAddRequest { Name = name, Password = random.Next(6) == 0 && name != StoreUsers.Root ? "" : name }),
-            < 7 => Call("RoleAdd", new Pb.AuthRoleAddRequest { Name = role }),
-            < 10 => Call("RoleGrantPermission", new Pb.AuthRoleGrantPermissionRequest
+            < 4 => Call("UserAdd", new V3.AuthUserAddRequest { Name = name, Password = random.Next(6) == 0 && name != StoreUsers.Root ? "" : name }),
+            < 7 => Call("RoleAdd", new V3.AuthRoleAddRequest { Name = role }),
+            < 10 => Call("RoleGrantPermission", new V3.AuthRoleGrantPermissionRequest
             {
                 Name = role,
-                Perm = new Pb.Permission { Key = key, RangeEnd = end, PermType = (Pb.Permission.Types.Type)random.Next(3) },
+                Perm = new V3.Permission { Key = key, RangeEnd = end, PermType = (V3.Permission.Types.Type)random.Next(3) },
             }),
-            < 13 => Call("UserGrantRole", new Pb.AuthUserGrantRoleRequest { User = name, Role = role }),
-            13 => Call("RoleRevokePermission", new Pb.AuthRoleRevokePermissionRequest { Role = role, Key = key, RangeEnd = end }),
-            14 => Call("UserRevokeRole", new Pb.AuthUserRevokeRoleRequest { Name = name, Role = role }),
-            15 => random.Next(3) == 0 ? Call("RoleDelete", new Pb.AuthRoleDeleteRequest { Role = role }) : Call("UserDelete", new Pb.AuthUserDeleteRequest { Name = name }),
-            16 => Call("UserGet", new Pb.AuthUserGetRequest { Name = name }),
-            17 => Call("RoleGet", new Pb.AuthRoleGetRequest { Role = role }),
-            18 => random.Next(2) == 0 ? Call("UserList", new Pb.AuthUserListRequest()) : Call("RoleList", new Pb.AuthRoleListRequest()),
+            < 13 => Call("UserGrantRole", new V3.AuthUserGrantRoleRequest { User = name, Role = role }),
+            13 => Call("RoleRevokePermission", new V3.AuthRoleRevokePermissionRequest { Role = role, Key = key, RangeEnd = end }),
+            14 => Call("UserRevokeRole", new V3.AuthUserRevokeRoleRequest { Name = name, Role = role }),
+            15 => random.Next(3) == 0 ? Call("RoleDelete", new V3.AuthRoleDeleteRequest { Role = role }) : Call("UserDelete", new V3.AuthUserDeleteRequest { Name = name }),
+            16 => Call("UserGet", new V3.AuthUserGetRequest { Name = name }),
+            17 => Call("RoleGet", new V3.AuthRoleGetRequest { Role = role }),
+            18 => random.Next(2) == 0 ? Call("UserList", new V3.AuthUserListRequest()) : Call("RoleList", new V3.AuthRoleListRequest()),
             _ => random.Next(3) switch
             {
-                0 => Call("UserChangePassword", new Pb.AuthUserChangePasswordRequest { Name = name, Password = name == StoreUsers.Root ? name : random.Next(2) == 0 ? "new" : name }),
-                1 => Call("Authenticate", new Pb.AuthenticateRequest { Name = name, Password = random.Next(3) == 0 ? "wrong" : name }),
-                _ => Call("AuthEnable", new Pb.AuthEnableRequest()),
+                0 => Call("UserChangePassword", new V3.AuthUserChangePasswordRequest { Name = name, Password = name == StoreUsers.Root ? name : random.Next(2) == 0 ? "new" : name }),
+                1 => Call("Authenticate", new V3.AuthenticateRequest { Name = name, Password = random.Next(3) == 0 ? "wrong" : name }),
+                _ => Call("AuthEnable", new V3.AuthEnableRequest()),
             },
         };
         return call with { Caller = caller };
@@ -70,20 +70,20 @@ internal sealed class UsersDraw(int seed, KeyDraw keys)
         var call = random.Next(12) switch
         {
             < 9 => keys.Call(leases),
-            9 => new CallStep("/etcdserverpb.Lease/LeaseTimeToLive", new Pb.LeaseTimeToLiveRequest { ID = keys.Lease(leases), Keys = random.Next(2) == 0 }),
+            9 => new CallStep("/etcdserverpb.Lease/LeaseTimeToLive", new V3.LeaseTimeToLiveRequest { ID = keys.Lease(leases), Keys = random.Next(2) == 0 }),
             10 => Administration(caller),
-            _ => new CallStep("/etcdserverpb.Cluster/MemberList", new Pb.MemberListRequest()),
+            _ => new CallStep("/etcdserverpb.Cluster/MemberList", new V3.MemberListRequest()),
         };
         return call with { Caller = caller };
     }
 
     private CallStep Administration(string? caller) => random.Next(5) switch
     {
-        0 => new CallStep("/etcdserverpb.Maintenance/Defragment", new Pb.DefragmentRequest()),
-        1 => new CallStep("/etcdserverpb.Cluster/MemberRemove", new Pb.MemberRemoveRequest { ID = 77 }),
-        2 => new CallStep("/etcdserverpb.Maintenance/Status", new Pb.StatusRequest()),
-        3 => new CallStep("/etcdserverpb.Lease/LeaseLeases", new Pb.LeaseLeasesRequest()),
-        _ => new CallStep("/etcdserverpb.KV/Compact", new Pb.CompactionRequest { Revision = caller == StoreUsers.Root ? keys.Revision() : long.MaxValue, Physical = true }),
+        0 => new CallStep("/etcdserverpb.Maintenance/Defragment", new V3.DefragmentRequest()),
+        1 => new CallStep("/etcdserverpb.Cluster/MemberRemove", new V3.MemberRemoveRequest { ID = 77 }),
+        2 => new CallStep("/etcdserverpb.Maintenance/Status", new V3.StatusRequest()),
+        3 => new CallStep("/etcdserverpb.Lease/LeaseLeases", new V3.LeaseLeasesRequest()),
+        _ => new CallStep("/etcdserverpb.KV/Compact", new V3.CompactionRequest { Revision = caller == StoreUsers.Root ? keys.Revision() : long.MaxValue, Physical = true }),
     };
 
     private string? Caller() => random.Next(8) switch

@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Acceptance.Etcd.Differential;
 
@@ -36,39 +36,39 @@ internal static class VersionDifferences
         new("the gateway of 3.4 says FAILED_PRECONDITION by the status 412, since 3.5 it is 400", When(
             (_, theirs, _) => theirs is { Code: 9, Http: 412 }, answer => answer with { Http = answer.Http == 412 ? 400 : answer.Http })),
         new("3.6 asks who sends a transaction of nothing", When(
-            (step, theirs, ours) => step is CallStep { Request: Pb.TxnRequest { Compare.Count: 0, Success.Count: 0, Failure.Count: 0 } } && IsUnknownCaller(ours) && theirs.Code == 0,
+            (step, theirs, ours) => step is CallStep { Request: V3.TxnRequest { Compare.Count: 0, Success.Count: 0, Failure.Count: 0 } } && IsUnknownCaller(ours) && theirs.Code == 0,
             _ => Same)),
         new("3.4 looks at the revision of a compaction before it looks who asks for it", When(
-            (step, theirs, ours) => step is CallStep { Request: Pb.CompactionRequest } && ours.Text == Denied && theirs.Code == 11, _ => Same)),
+            (step, theirs, ours) => step is CallStep { Request: V3.CompactionRequest } && ours.Text == Denied && theirs.Code == 11, _ => Same)),
         new("since 3.5 the role root is shown with the right that it has", When(
-            (step, theirs, ours) => step is CallStep { Request: Pb.AuthRoleGetRequest { Role: "root" } } && theirs.Code == 0 && ours.Code == 0, _ => Same)),
+            (step, theirs, ours) => step is CallStep { Request: V3.AuthRoleGetRequest { Role: "root" } } && theirs.Code == 0 && ours.Code == 0, _ => Same)),
         new("3.4 does not ask who may do what a nested transaction does, and finds other faults in it", When(
-            (step, theirs, ours) => step is CallStep { Request: Pb.TxnRequest nested } && ours.Text == Denied && theirs.Code != 0 && HasNested(nested), _ => Same)),
+            (step, theirs, ours) => step is CallStep { Request: V3.TxnRequest nested } && ours.Text == Denied && theirs.Code != 0 && HasNested(nested), _ => Same)),
         new("3.6.9 tells of leases only who may read all of their keys", When(
-            (step, theirs, ours) => step is CallStep { Request: Pb.LeaseLeasesRequest or Pb.LeaseTimeToLiveRequest } && ours.Text == Denied && theirs.Code == 0, _ => Same)),
+            (step, theirs, ours) => step is CallStep { Request: V3.LeaseLeasesRequest or V3.LeaseTimeToLiveRequest } && ours.Text == Denied && theirs.Code == 0, _ => Same)),
         new("the upkeep of 3.4 refuses users in words of its own", When(
             (_, theirs, ours) => theirs.Code == 2 && ours.Text.Length > 0 && theirs.Text == ours.Text.Replace("etcdserver: ", "auth: ", StringComparison.Ordinal), _ => Same)),
         new("etcd makes a member's id of its URLs and the second, and finds that taken first", When(
             (_, theirs, ours) => theirs.Text == "etcdserver: member ID already exist" && ours.Text == "etcdserver: Peer URLs already exists", _ => Same)),
-        new("to 3.4 a learner that moves is none any more", Fields<Pb.MemberUpdateResponse>(reply =>
+        new("to 3.4 a learner that moves is none any more", Fields<V3.MemberUpdateResponse>(reply =>
         {
             foreach (var member in reply.Members)
                 member.IsLearner = false;
         })),
         new("3.6 looks at the range of a permission before it looks for the role", When(
-            (step, theirs, ours) => step is CallStep { Request: Pb.AuthRoleGrantPermissionRequest } && ours.Text == InvalidManagement && theirs.Code != 0, _ => Same)),
+            (step, theirs, ours) => step is CallStep { Request: V3.AuthRoleGrantPermissionRequest } && ours.Text == InvalidManagement && theirs.Code != 0, _ => Same)),
         new("a key has at most 64 KiB, and a longer one is nowhere", When(
             (step, theirs, ours) => step is CallStep call && IsTooLongKey(call, ours) && !(Writes(call) && theirs.Code == 0), _ => Same)),
         new("3.6 refuses sort options that are none, 3.4 passes over them", When(
-            (step, _, ours) => step is CallStep { Request: Pb.RangeRequest } && ours is { Code: 3, Text: "etcdserver: invalid sort option" }, _ => Same)),
+            (step, _, ours) => step is CallStep { Request: V3.RangeRequest } && ours is { Code: 3, Text: "etcdserver: invalid sort option" }, _ => Same)),
         new("a watch from a negative revision: 3.6.6 refuses it, 3.4 takes it for one that was compacted", When(
             (step, _, ours) => step is WatchStep watch && watch.Creates.Any(create => create.StartRevision < 0), _ => Same)),
-        new("3.6 gives alarms a header", Fields<Pb.AlarmResponse>(reply => reply.Header = null)),
+        new("3.6 gives alarms a header", Fields<V3.AlarmResponse>(reply => reply.Header = null)),
         new("3.6 hashes at the revision of a compaction, 3.4 only above it", When(
-            (step, theirs, ours) => step is CallStep { Request: Pb.HashKVRequest } && theirs.Text == Compacted
-                && ours.Replies is [Pb.HashKVResponse hash] && hash.HashRevision == hash.CompactRevision, _ => Same)),
-        new("3.6 says of HashKV up to which revision it hashed", Fields<Pb.HashKVResponse>(reply => reply.HashRevision = 0)),
-        new("the state names its version, and since 3.6 quota, storage and downgrade", Fields<Pb.StatusResponse>(reply =>
+            (step, theirs, ours) => step is CallStep { Request: V3.HashKVRequest } && theirs.Text == Compacted
+                && ours.Replies is [V3.HashKVResponse hash] && hash.HashRevision == hash.CompactRevision, _ => Same)),
+        new("3.6 says of HashKV up to which revision it hashed", Fields<V3.HashKVResponse>(reply => reply.HashRevision = 0)),
+        new("the state names its version, and since 3.6 quota, storage and downgrade", Fields<V3.StatusResponse>(reply =>
         {
             reply.Version = reply.StorageVersion = "";
             reply.DbSizeQuota = 0;
@@ -95,9 +95,9 @@ internal static class VersionDifferences
     /// </summary>
     public static bool PartWays(Step step, Answer theirs, Answer ours) =>
         (step is CallStep call && IsTooLongKey(call, ours) && Writes(call) && theirs.Code == 0)
-        || (step is CallStep { Request: Pb.TxnRequest asked } && (IsUnknownCaller(ours) || ours.Text == Denied) && theirs.Code == 0 && HasNested(asked))
-        || (step is CallStep { Request: Pb.AuthRoleGrantPermissionRequest } && ours.Text == InvalidManagement && theirs.Code == 0)
-        || (step is CallStep { Request: Pb.TxnRequest transaction } && ours.Text == "etcdserver: duplicate key given in txn request" && theirs.Text != ours.Text && (IsForgotten(transaction.Success) || IsForgotten(transaction.Failure)));
+        || (step is CallStep { Request: V3.TxnRequest asked } && (IsUnknownCaller(ours) || ours.Text == Denied) && theirs.Code == 0 && HasNested(asked))
+        || (step is CallStep { Request: V3.AuthRoleGrantPermissionRequest } && ours.Text == InvalidManagement && theirs.Code == 0)
+        || (step is CallStep { Request: V3.TxnRequest transaction } && ours.Text == "etcdserver: duplicate key given in txn request" && theirs.Text != ours.Text && (IsForgotten(transaction.Success) || IsForgotten(transaction.Failure)));
 
     private static bool IsUnknownCaller(Answer answer) =>
         answer.Text is "etcdserver: user name is empty" or "etcdserver: invalid auth token";
@@ -106,7 +106,7 @@ internal static class VersionDifferences
     private static bool IsTooLongKey(CallStep call, Answer ours) =>
         (ours.Text is TooLarge or "lutra: A key can have at most 65536 bytes." || (ours.Code == 8 && ours.Text.StartsWith("A key has ", StringComparison.Ordinal))) && HasLongKey(call.Request);
 
-    private static bool Writes(CallStep call) => call.Request is Pb.PutRequest or Pb.DeleteRangeRequest or Pb.TxnRequest;
+    private static bool Writes(CallStep call) => call.Request is V3.PutRequest or V3.DeleteRangeRequest or V3.TxnRequest;
 
     private static bool HasLongKey(IMessage request) => request.Descriptor.Fields.InFieldNumberOrder().Any(field => field.Accessor.GetValue(request) switch
     {
@@ -116,22 +116,22 @@ internal static class VersionDifferences
         _ => false,
     });
 
-    private static bool HasNested(Pb.TxnRequest transaction) => transaction.Success.Concat(transaction.Failure).Any(operation => operation.RequestTxn is not null);
+    private static bool HasNested(V3.TxnRequest transaction) => transaction.Success.Concat(transaction.Failure).Any(operation => operation.RequestTxn is not null);
 
-    private static bool IsForgotten(IEnumerable<Pb.RequestOp> branch) => branch.Any(operation =>
+    private static bool IsForgotten(IEnumerable<V3.RequestOp> branch) => branch.Any(operation =>
         operation.RequestDeleteRange is { RangeEnd: [0] } || operation.RequestTxn is not null);
 
     /// <summary>
     /// A delete at exactly the compacted revision: 3.6 and 3.4.34 keep it for watches that start there, 3.4.23 only until it has removed
     /// the compacted data.
     /// </summary>
-    public static bool IsDeleteAt(long floor, Pb.Event change) => change.Type == Pb.Event.Types.EventType.Delete && change.Kv.ModRevision == floor;
+    public static bool IsDeleteAt(long floor, V3.Event change) => change.Type == V3.Event.Types.EventType.Delete && change.Kv.ModRevision == floor;
 
     /// <summary>
     /// Since 3.4.25 there is no progress while a watch of the stream starts at a future revision. 3.4.23 reports the store's revision all
     /// the same.
     /// </summary>
-    public static bool SaysNoProgress(Pb.WatchCreateRequest create, long revision) => create.StartRevision > revision;
+    public static bool SaysNoProgress(V3.WatchCreateRequest create, long revision) => create.StartRevision > revision;
 
     private static Func<Step, Answer, Answer, (Answer, Answer)> When(Func<Step, Answer, Answer, bool> concerns, Func<Answer, Answer> reduce) =>
         (step, theirs, ours) => concerns(step, theirs, ours) ? (reduce(theirs), reduce(ours)) : (theirs, ours);

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Google.Protobuf;
 using Lutra.Server.Tests.Etcd;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Acceptance.Etcd.Differential;
 
@@ -18,14 +18,14 @@ internal sealed class WatchReading(StoreSide side, GrpcStream stream)
     private static readonly ByteString After = ByteString.CopyFromUtf8("b");
 
     private readonly SortedDictionary<long, Seen> watches = [];
-    private readonly List<Pb.WatchResponse> said = [];
+    private readonly List<V3.WatchResponse> said = [];
     private readonly SortedSet<long> progress = [];
     private string complaint = "";
-    private Func<Pb.Event, bool> leftOut = static _ => false;
+    private Func<V3.Event, bool> leftOut = static _ => false;
 
     private sealed class Seen
     {
-        public List<Pb.Event> Events { get; } = [];
+        public List<V3.Event> Events { get; } = [];
 
         public bool IsOver { get; set; }
 
@@ -34,12 +34,12 @@ internal sealed class WatchReading(StoreSide side, GrpcStream stream)
     }
 
     /// <summary>The responses to the creation of watches.</summary>
-    public async Task<long[]> CreateAsync(IReadOnlyList<Pb.WatchCreateRequest> creates)
+    public async Task<long[]> CreateAsync(IReadOnlyList<V3.WatchCreateRequest> creates)
     {
         var ids = new List<long>();
         foreach (var create in creates)
         {
-            await stream.SendAsync(new Pb.WatchRequest { CreateRequest = side.Resolve(create) });
+            await stream.SendAsync(new V3.WatchRequest { CreateRequest = side.Resolve(create) });
 
             // Events of earlier watches may come first.
             while (true)
@@ -71,19 +71,19 @@ internal sealed class WatchReading(StoreSide side, GrpcStream stream)
         foreach (var (id, watch) in watches)
         {
             if (!watch.IsOver)
-                await stream.SendAsync(new Pb.WatchRequest { CancelRequest = new Pb.WatchCancelRequest { WatchId = id } });
+                await stream.SendAsync(new V3.WatchRequest { CancelRequest = new V3.WatchCancelRequest { WatchId = id } });
             while (!watch.IsOver)
                 await NextAsync();
         }
 
         foreach (var (id, watch) in watches)
         {
-            said.Add(new Pb.WatchResponse { WatchId = id, Events = { watch.Events } });
+            said.Add(new V3.WatchResponse { WatchId = id, Events = { watch.Events } });
             if (watch.IsInParts)
                 complaint = "the last response of a watch was a part of one";
         }
 
-        said.AddRange(progress.Select(revision => new Pb.WatchResponse { WatchId = NoWatch, Header = new Pb.ResponseHeader { Revision = revision } }));
+        said.AddRange(progress.Select(revision => new V3.WatchResponse { WatchId = NoWatch, Header = new V3.ResponseHeader { Revision = revision } }));
 
         // Watches are created in order, but the store chooses when each of them ends.
         return new Answer(0, complaint, [.. said.OrderBy(reply => reply.Created ? long.MinValue : reply.WatchId).Select(reply => side.Symbols(reply))]);
@@ -97,10 +97,10 @@ internal sealed class WatchReading(StoreSide side, GrpcStream stream)
         {
             if (Stopwatch.GetElapsedTime(started) > Patience)
                 throw new InvalidOperationException($"No progress was told up to {side.Revision}: {string.Join(", ", progress)}");
-            await stream.SendAsync(new Pb.WatchRequest { ProgressRequest = new Pb.WatchProgressRequest() });
+            await stream.SendAsync(new V3.WatchRequest { ProgressRequest = new V3.WatchProgressRequest() });
 
             // A watch with an invalid range is refused at once, which gives something to wait for.
-            await stream.SendAsync(new Pb.WatchRequest { CreateRequest = new Pb.WatchCreateRequest { Key = After, RangeEnd = Before } });
+            await stream.SendAsync(new V3.WatchRequest { CreateRequest = new V3.WatchCreateRequest { Key = After, RangeEnd = Before } });
             while (!await IsRefusalAsync())
             {
                 // The remaining responses.
@@ -110,7 +110,7 @@ internal sealed class WatchReading(StoreSide side, GrpcStream stream)
         async Task<bool> IsRefusalAsync() => await ReadAsync() is { Created: true, Canceled: true };
     }
 
-    private async Task<Pb.WatchResponse> NextAsync()
+    private async Task<V3.WatchResponse> NextAsync()
     {
         var reply = await ReadAsync();
         if (reply.Events.Count == 0 && !IsProgress(reply))
@@ -118,9 +118,9 @@ internal sealed class WatchReading(StoreSide side, GrpcStream stream)
         return reply;
     }
 
-    private async Task<Pb.WatchResponse> ReadAsync()
+    private async Task<V3.WatchResponse> ReadAsync()
     {
-        var reply = await stream.ReadAsync<Pb.WatchResponse>() ?? throw new InvalidOperationException($"The stream ended: {stream.End.Status} {stream.End.Message}");
+        var reply = await stream.ReadAsync<V3.WatchResponse>() ?? throw new InvalidOperationException($"The stream ended: {stream.End.Status} {stream.End.Message}");
         if (reply.Created && !reply.Canceled)
             watches[reply.WatchId] = new Seen();
         if (watches.TryGetValue(reply.WatchId, out var watch))
@@ -136,5 +136,5 @@ internal sealed class WatchReading(StoreSide side, GrpcStream stream)
         return reply;
     }
 
-    private static bool IsProgress(Pb.WatchResponse reply) => reply is { WatchId: NoWatch, Created: false, Canceled: false };
+    private static bool IsProgress(V3.WatchResponse reply) => reply is { WatchId: NoWatch, Created: false, Canceled: false };
 }

@@ -1,5 +1,5 @@
 using static Lutra.Acceptance.Etcd.Following.FollowTests;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Acceptance.Etcd.Following;
 
@@ -198,7 +198,7 @@ public sealed class ChangedSourceTests
         await lutra.UntilAsync(async () => (await lutra.Client.LeaseAsync(7)).GrantedTtlSeconds == 7200);
 
         Task GrantAsync(long ttlSeconds) => etcd.CallAsync(
-            "Lease/LeaseGrant", new Pb.LeaseGrantRequest { ID = 7, TTL = ttlSeconds }, Pb.LeaseGrantResponse.Parser);
+            "Lease/LeaseGrant", new V3.LeaseGrantRequest { ID = 7, TTL = ttlSeconds }, V3.LeaseGrantResponse.Parser);
     }
 
     private static string[] SavedFiles(LutraStore lutra) => Directory.GetFiles(lutra.Folder, "revision-*.db", SearchOption.AllDirectories);

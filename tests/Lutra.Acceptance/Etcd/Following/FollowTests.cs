@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Acceptance.Etcd.Following;
 
@@ -233,10 +233,10 @@ public sealed class FollowTests
         await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}");
         await lutra.FollowAsync();
         var key = ByteString.CopyFromUtf8(new string('k', 70_000));
-        await etcd.CallAsync("KV/Put", new Pb.PutRequest { Key = key }, Pb.PutResponse.Parser);
+        await etcd.CallAsync("KV/Put", new V3.PutRequest { Key = key }, V3.PutResponse.Parser);
         await lutra.UntilAsync("/doctor", "Delete it there, and compact at a later revision");
 
-        await etcd.CallAsync("KV/DeleteRange", new Pb.DeleteRangeRequest { Key = key }, Pb.DeleteRangeResponse.Parser);
+        await etcd.CallAsync("KV/DeleteRange", new V3.DeleteRangeRequest { Key = key }, V3.DeleteRangeResponse.Parser);
         await etcd.Client.CompactAsync((await etcd.Client.PutAsync("later", "1")).Revision);
         await lutra.UntilEqualAsync(etcd);
     }
@@ -252,11 +252,11 @@ public sealed class FollowTests
 
         // etcd checks a put against the deletions of earlier nested transactions, but not the other way round.
         var key = ByteString.CopyFromUtf8("a");
-        Pb.RequestOp[] changes =
+        V3.RequestOp[] changes =
             [new() { RequestPut = new() { Key = key, Value = key } }, new() { RequestDeleteRange = new() { Key = key } }];
         var nested =
-            new Pb.TxnRequest { Success = { changes.Select(change => new Pb.RequestOp { RequestTxn = new() { Success = { change } } }) } };
-        await etcd.CallAsync("KV/Txn", nested, Pb.TxnResponse.Parser);
+            new V3.TxnRequest { Success = { changes.Select(change => new V3.RequestOp { RequestTxn = new() { Success = { change } } }) } };
+        await etcd.CallAsync("KV/Txn", nested, V3.TxnResponse.Parser);
         await lutra.UntilEqualAsync(etcd, withHash: false);
         Assert.Matches("^1 .*although all keys are equal", Line(await lutra.RunAsync("follow", "compare")));
         await etcd.Client.CompactAsync((await etcd.Client.PutAsync("b", "1")).Revision);

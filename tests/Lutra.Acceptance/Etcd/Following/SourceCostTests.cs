@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Lutra.Acceptance.Etcd.Starting;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Acceptance.Etcd.Following;
 
@@ -183,13 +183,13 @@ public sealed class SourceCostTests
     /// <summary>Whether the member leads. If not, the others are asked to transfer the leadership to it.</summary>
     private static async Task<bool> TryLeadAsync(RealEtcd etcd, int member)
     {
-        var status = await etcd.CallAsync("Maintenance/Status", new Pb.StatusRequest(), Pb.StatusResponse.Parser, member);
+        var status = await etcd.CallAsync("Maintenance/Status", new V3.StatusRequest(), V3.StatusResponse.Parser, member);
         if (status.Leader == status.Header.MemberId)
             return true;
-        var move = new Pb.MoveLeaderRequest { TargetID = status.Header.MemberId };
+        var move = new V3.MoveLeaderRequest { TargetID = status.Header.MemberId };
         foreach (var other in etcd.All.Except([member]))
         {
-            await ((Task)etcd.CallAsync("Maintenance/MoveLeader", move, Pb.MoveLeaderResponse.Parser, other))
+            await ((Task)etcd.CallAsync("Maintenance/MoveLeader", move, V3.MoveLeaderResponse.Parser, other))
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
 

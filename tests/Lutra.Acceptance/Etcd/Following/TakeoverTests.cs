@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using static Lutra.Acceptance.Etcd.Following.FollowTests;
-using Pb = Lutra.Protocol.Etcd;
+using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Acceptance.Etcd.Following;
 
@@ -117,14 +117,14 @@ public sealed class TakeoverTests
         Assert.Matches("^0 .*The hashes were equal", Line(await lutra.RunAsync("follow", "takeover")));
 
         // A script that disarms all alarms does not leave the source writable.
-        var alarms = await etcd.CallAsync("Maintenance/Alarm", new Pb.AlarmRequest(), Pb.AlarmResponse.Parser);
-        var disarm = new Pb.AlarmRequest
+        var alarms = await etcd.CallAsync("Maintenance/Alarm", new V3.AlarmRequest(), V3.AlarmResponse.Parser);
+        var disarm = new V3.AlarmRequest
         {
-            Action = Pb.AlarmRequest.Types.AlarmAction.Deactivate,
+            Action = V3.AlarmRequest.Types.AlarmAction.Deactivate,
             MemberID = Assert.Single(alarms.Alarms).MemberID,
-            Alarm = Pb.AlarmType.Corrupt,
+            Alarm = V3.AlarmType.Corrupt,
         };
-        await etcd.CallAsync("Maintenance/Alarm", disarm, Pb.AlarmResponse.Parser);
+        await etcd.CallAsync("Maintenance/Alarm", disarm, V3.AlarmResponse.Parser);
         await etcd.UntilAsync(async () => !await etcd.AcceptsWritesAsync());
     }
 
@@ -161,10 +161,10 @@ public sealed class TakeoverTests
         await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}");
         await lutra.FollowAsync();
         Assert.StartsWith("0 ", Line(await lutra.RunAsync("follow", "takeover", "--yes")), StringComparison.Ordinal);
-        foreach (var action in new[] { Pb.AlarmRequest.Types.AlarmAction.Activate, Pb.AlarmRequest.Types.AlarmAction.Deactivate })
+        foreach (var action in new[] { V3.AlarmRequest.Types.AlarmAction.Activate, V3.AlarmRequest.Types.AlarmAction.Deactivate })
         {
-            var request = new Pb.AlarmRequest { Action = action, MemberID = 1, Alarm = Pb.AlarmType.Nospace };
-            await etcd.CallAsync("Maintenance/Alarm", request, Pb.AlarmResponse.Parser);
+            var request = new V3.AlarmRequest { Action = action, MemberID = 1, Alarm = V3.AlarmType.Nospace };
+            await etcd.CallAsync("Maintenance/Alarm", request, V3.AlarmResponse.Parser);
         }
 
         await etcd.UntilAsync(async () => !await etcd.AcceptsWritesAsync());
@@ -358,8 +358,8 @@ public sealed class TakeoverTests
         var expected = await lutra.PortraitAsync();
 
         // The alarm stops the writers, and travels in the snapshot.
-        var freeze = new Pb.AlarmRequest { Action = Pb.AlarmRequest.Types.AlarmAction.Activate, Alarm = Pb.AlarmType.Corrupt };
-        await lutra.CallAsync("Maintenance/Alarm", freeze, Pb.AlarmResponse.Parser);
+        var freeze = new V3.AlarmRequest { Action = V3.AlarmRequest.Types.AlarmAction.Activate, Alarm = V3.AlarmType.Corrupt };
+        await lutra.CallAsync("Maintenance/Alarm", freeze, V3.AlarmResponse.Parser);
         var file = Path.Combine(etcd.Folder, "back.db");
         await new Etcdctl(lutra.Addresses).PrintAsync("snapshot", "save", file);
         lutra.KillAll();
