@@ -17,7 +17,7 @@ jobs:
     steps:
       - name: Install the tools
         run: >
-          apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates curl git libicu72 nodejs npm
+          apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates curl git libicu72 libatomic1
           gcc libc6-dev zlib1g-dev make cmake libssl-dev busybox-static gcc-aarch64-linux-gnu libc6-dev-arm64-cross
       - uses: actions/checkout@v5
         with:
@@ -26,6 +26,9 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 26
       - name: Build the release
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
