@@ -1,7 +1,7 @@
 # For lutra.cmd: builds the program if a source file is newer than the last build, by the same rule as ./lutra.
 $ErrorActionPreference = 'Stop'
 $root = Split-Path $PSScriptRoot
-$program = "$root/src/Lutra.Cli/bin/Release/net10.0/lutra.dll"
+$program = "$root/src/Lutra.Cli/bin/Release/net11.0/lutra.dll"
 $stamp = "$root/src/Lutra.Cli/obj/built"
 
 function Test-Stale {

@@ -1,3 +1,3 @@
 // Real processes mostly wait for elections and disks. Running some tests in parallel keeps two cores busy, and no test requires a
 // duration that a busy machine cannot meet.
-[assembly: CollectionBehavior(MaxParallelThreads = 5)]
+[assembly: Xunit.v3.Parallelization(MaxThreads = 5)]

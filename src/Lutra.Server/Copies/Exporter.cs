@@ -32,7 +32,7 @@ internal sealed class Exporter(Func<long, CancellationToken, Task<long?>> findTt
 
         keys = Array.FindAll(keys, key => seconds[key.Lease] is not null);
         foreach (var key in keys)
-            await output.WriteLineAsync(ExportLine.Write(key, seconds[key.Lease]!.Value));
+            await output.WriteLineAsync(ExportLine.Write(key, seconds[key.Lease]!.Value), cancellationToken);
         Written += keys.Length;
         LeftOut += page.Count - keys.Length;
     }

@@ -101,7 +101,9 @@ internal sealed class KubernetesCluster : IAsyncDisposable
         while (!await holds())
         {
             Assert.True(waiting.Elapsed < Patience, "Timed out.");
-            await await Task.WhenAny(Runner.Completion, Task.Delay(500));
+            await Task.Delay(500);
+            if (Runner.Completion.IsCompleted)
+                await Runner.Completion;
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Lutra.Acceptance.Processes;
 using Lutra.Tls;
 

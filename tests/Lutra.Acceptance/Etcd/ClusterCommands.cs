@@ -42,7 +42,7 @@ public abstract class ClusterCommands
         while (run.Errors.Contains("unhealthy cluster", StringComparison.Ordinal))
             run = await etcdctl.RunAsync(add);
         Assert.True(run.ExitCode == 0, run.Errors);
-        var added = JsonDocument.Parse(run.Output).RootElement;
+        var added = JsonElement.Parse(run.Output);
         var id = added.GetProperty("member").GetProperty("ID").GetUInt64().ToString("x", CultureInfo.InvariantCulture);
         Assert.True(added.GetProperty("member").GetProperty("isLearner").GetBoolean());
         Assert.Equal(4, added.GetProperty("members").GetArrayLength());

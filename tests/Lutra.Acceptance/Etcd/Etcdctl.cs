@@ -46,7 +46,7 @@ internal sealed class Etcdctl(IReadOnlyList<string> endpoints)
     }
 
     public async Task<JsonElement> JsonAsync(params string[] arguments) =>
-        JsonDocument.Parse(await PrintAsync([.. arguments, "-w", "json"])).RootElement;
+        JsonElement.Parse(await PrintAsync([.. arguments, "-w", "json"]));
 
     /// <summary>The error message of a command that must fail, without etcdctl's own log lines.</summary>
     public async Task<string> RefusedAsync(params string[] arguments)

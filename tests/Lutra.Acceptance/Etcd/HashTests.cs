@@ -67,7 +67,7 @@ public sealed class HashTests : IAsyncLifetime
 
     private static async Task<string> HashAsync(Etcdctl etcdctl, long revision)
     {
-        var hash = JsonDocument.Parse(await etcdctl.PrintAsync("endpoint", "hashkv", $"--rev={revision}", "-w", "json")).RootElement[0].GetProperty("HashKV");
+        var hash = JsonElement.Parse(await etcdctl.PrintAsync("endpoint", "hashkv", $"--rev={revision}", "-w", "json"))[0].GetProperty("HashKV");
         return $"{hash.GetProperty("hash")} compacted at {hash.GetProperty("compact_revision")}";
     }
 }

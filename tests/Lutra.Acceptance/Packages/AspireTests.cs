@@ -44,6 +44,6 @@ public sealed class AspireTests
         "ASPIRE_DASHBOARD_TELEMETRY_OPTOUT=true", "ASPIRE_VERSION_CHECK_DISABLED=true", "ASPIRE_ALLOW_UNSECURED_TRANSPORT=true",
         $"DOCKER_HOST=unix://{user.PathOf("none")}", $"CONTAINER_HOST=unix://{user.PathOf("none")}", $"TMPDIR={user.Root}",
         $"ASPNETCORE_URLS=http://localhost:{LoopbackPorts.Next()}", $"ASPIRE_DASHBOARD_OTLP_ENDPOINT_URL=http://localhost:{LoopbackPorts.Next()}",
-        "dotnet", "AppHost/bin/Debug/net10.0/AppHost.dll", $"--port={LoopbackPorts.Next()}",
+        "dotnet", "AppHost/bin/Debug/net11.0/AppHost.dll", $"--port={LoopbackPorts.Next()}",
     ];
 }

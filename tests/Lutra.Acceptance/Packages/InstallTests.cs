@@ -38,13 +38,13 @@ public sealed class InstallTests
     {
         using var user = new UserFolder();
         await user.BuildAsync("Node");
-        Assert.Equal("otter", await user.RunAsync("dotnet", "Node/bin/Debug/net10.0/Node.dll"));
+        Assert.Equal("otter", await user.RunAsync("dotnet", "Node/bin/Debug/net11.0/Node.dll"));
 
         // The package changes no runtime setting, and does not bring ASP.NET.
-        var settings = File.ReadAllText(user.PathOf("Node/bin/Debug/net10.0/Node.runtimeconfig.json"));
+        var settings = File.ReadAllText(user.PathOf("Node/bin/Debug/net11.0/Node.runtimeconfig.json"));
         Assert.DoesNotContain("UnfairSemaphoreSpinLimit", settings, StringComparison.Ordinal);
         Assert.DoesNotContain("AspNetCore", settings, StringComparison.Ordinal);
-        Assert.Empty(Directory.GetFiles(user.PathOf("Node/bin/Debug/net10.0"), "AWSSDK.*"));
+        Assert.Empty(Directory.GetFiles(user.PathOf("Node/bin/Debug/net11.0"), "AWSSDK.*"));
 
         // "dotnet watch" ignores these.
         var excluded = await user.RunAsync("dotnet", "msbuild", "Node", "-getProperty:DefaultItemExcludes");
@@ -56,7 +56,7 @@ public sealed class InstallTests
     {
         using var user = new UserFolder();
         await user.BuildAsync("Worker");
-        Assert.Equal("otter Healthy", await user.RunAsync("dotnet", "Worker/bin/Debug/net10.0/Worker.dll", "--Lutra:InMemory=true"));
+        Assert.Equal("otter Healthy", await user.RunAsync("dotnet", "Worker/bin/Debug/net11.0/Worker.dll", "--Lutra:InMemory=true"));
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public sealed class InstallTests
         using var user = new UserFolder();
         await user.BuildAsync("NodeAndServer");
         await user.RunAsync("dotnet", "publish", "NodeAndServer", "--output", "published", "--disable-build-servers");
-        foreach (var folder in new[] { "NodeAndServer/bin/Debug/net10.0", "published" })
+        foreach (var folder in new[] { "NodeAndServer/bin/Debug/net11.0", "published" })
         {
             var output = await user.RunAsync(
                 "dotnet", $"{folder}/NodeAndServer.dll", $"--urls=http://127.0.0.1:{LoopbackPorts.Next()}",
@@ -83,7 +83,7 @@ public sealed class InstallTests
         await user.BuildAsync("Backup");
         string[] settings = ["--environment=Development", "--Lutra:Backup:Destination=s3://bucket/prefix"];
         string[] export = [.. minio.With(), .. LutraProcess.Program, "backup", "export", "s3://bucket/prefix"];
-        using var app = user.Start([.. minio.With(), "dotnet", "Backup/bin/Debug/net10.0/Backup.dll", .. settings]);
+        using var app = user.Start([.. minio.With(), "dotnet", "Backup/bin/Debug/net11.0/Backup.dll", .. settings]);
         await Poll.UntilAsync(CanExportAsync, () => app.Output);
         app.EndInput();
         await app.ExitedAsync(TimeSpan.FromMinutes(2));

@@ -47,7 +47,7 @@ public sealed class CheckoutTests
         Tools.Require("pwsh");
         using var checkout = new FakeCheckout("build/build-if-stale.ps1");
         string[] files = ["Directory.Build.props", "Directory.Packages.props", "global.json", "src/Lutra.Cli/Program.cs"];
-        foreach (var file in (string[])[.. files, "src/Lutra.Cli/obj/other", "src/Lutra.Cli/bin/Release/net10.0/lutra.dll"])
+        foreach (var file in (string[])[.. files, "src/Lutra.Cli/obj/other", "src/Lutra.Cli/bin/Release/net11.0/lutra.dll"])
             checkout.Write(file, "");
         checkout.Fake("bin/dotnet");
         Assert.Equal((0, 1), await LaunchAsync());

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using System.Net.Http.Json;
 using System.Text.RegularExpressions;
 using Lutra.Acceptance.Browser;
 using Lutra.Acceptance.Links;

@@ -61,7 +61,11 @@ internal static class OldRelease
             string[] projects = ["src/Lutra.Cli/Lutra.Cli.csproj", .. SampleNames().Select(name => $"samples/{name}/{name}.csproj")];
             var solution = Path.Combine(source, "Release.slnx");
             await File.WriteAllTextAsync(solution, $"<Solution>{string.Concat(projects.Select(project => $"<Project Path=\"{project}\" />"))}</Solution>");
-            if (await RunAsync("dotnet", "build", solution, "--nologo", "-c", "Release", "-p:RunAnalyzers=false") is { } failure)
+
+            // It was written for .NET 10, and is built and run with the version that this machine has.
+            File.Delete(Path.Combine(source, "global.json"));
+            string[] properties = ["-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false", "-p:RollForward=Major"];
+            if (await RunAsync("dotnet", ["build", solution, "--nologo", "-c", "Release", .. properties]) is { } failure)
                 Assert.Fail($"Release {Version} cannot be built: {failure}");
             FolderCopy.Make(OutputOf("src/Lutra.Cli"), Built + ".part");
             CopySamples(Path.Combine(Built + ".part", "samples"));

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.Json.Serialization.Metadata;
 using Lutra.Extensions.Tests.Support;
 
 namespace Lutra.Extensions.Tests.Keys;
@@ -14,7 +13,7 @@ public sealed class ReflectedJsonTests(RunningStore store)
     {
         await store.Node.PutAsync(key, """{"price":5}""");
         Assert.Equal(new Item(5), await store.Node.GetJsonAsync<Item>(key));
-        var exact = (JsonTypeInfo<Item>)JsonSerializerOptions.Default.GetTypeInfo(typeof(Item));
+        var exact = JsonSerializerOptions.Default.GetTypeInfo<Item>();
         Assert.Equal(new Item(0), await store.Node.GetJsonAsync(key, exact));
     }
 

@@ -19,14 +19,14 @@ public sealed partial class KnownPropertiesTests
     [InlineData("""{"Shapes":{"$id":"1","$values":[{"$id":"2","kind":2,"Edge":1}]}}""", "Edge>Side")]
     [InlineData("""{"Open":{"Anything":{"a":1}}}""", null)]
     public void A_rename_is_an_unknown_and_a_missing_property_of_one_object(string document, string? expected) => Assert.All(
-        [JsonSerializerOptions.Default.GetTypeInfo(typeof(Hall)), HallJson.Default.Hall],
+        [JsonSerializerOptions.Default.GetTypeInfo<Hall>(), HallJson.Default.Hall],
         contract => Assert.Equal(
             expected,
             new KnownProperties(contract).FindUnknown(Encoding.UTF8.GetBytes(document)) is var (_, name, to) ? $"{name}>{to}" : null));
 
     [Fact]
     public void Names_match_as_the_options_say() =>
-        Assert.Null(new KnownProperties(JsonSerializerOptions.Web.GetTypeInfo(typeof(Seat))).FindUnknown("""{"WHO":"x"}"""u8));
+        Assert.Null(new KnownProperties(JsonSerializerOptions.Web.GetTypeInfo<Seat>()).FindUnknown("""{"WHO":"x"}"""u8));
 
     [Fact]
     public void An_added_property_costs_no_memory_in_a_large_state()

@@ -104,7 +104,7 @@ public sealed class RestUsersTests(AuthNode node) : IClassFixture<AuthNode>
     public async Task Login_works_over_rest()
     {
         var answer = await SendAsync($$"""POST /auth/login {"name":"reader","password":"{{AuthNode.Password}}"}""", null);
-        var token = System.Text.Json.JsonDocument.Parse(await answer.Content.ReadAsStringAsync()).RootElement.GetProperty("token").GetString();
+        var token = System.Text.Json.JsonElement.Parse(await answer.Content.ReadAsStringAsync()).GetProperty("token").GetString();
         Assert.Equal(HttpStatusCode.OK, (await SendAsync("GET /keys?prefix=m/", new("Bearer", token))).StatusCode);
         Assert.Equal(HttpStatusCode.Unauthorized, (await SendAsync("""POST /auth/login {"name":"reader","password":"no"}""", null)).StatusCode);
     }

@@ -22,7 +22,7 @@ public sealed class LoggingTests
     {
         var lines = Capture(LogStyle.Json);
         Assert.Single(lines);
-        var entry = JsonDocument.Parse(lines[0]).RootElement;
+        var entry = JsonElement.Parse(lines[0]);
         Assert.Equal("warn", entry.GetProperty("level").GetString());
         Assert.Equal("Warning", entry.GetProperty("LogLevel").GetString());
         Assert.Equal("Lutra.Node", entry.GetProperty("Category").GetString());

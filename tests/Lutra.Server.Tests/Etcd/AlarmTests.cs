@@ -79,8 +79,8 @@ public sealed class AlarmTests(EtcdNode node) : IClassFixture<EtcdNode>
         // Over REST, and to probes.
         using var http = new HttpClient { BaseAddress = new Uri($"http://{node.Served.Address}") };
         using var put = await http.PutAsync($"/key/{Uri.EscapeDataString(key)}", new StringContent("""{"value":"y"}""", null, "application/json"));
-        Assert.Equal((409, "corrupt"), ((int)put.StatusCode, JsonDocument.Parse(await put.Content.ReadAsStringAsync()).RootElement.GetProperty("code").GetString()));
-        var status = JsonDocument.Parse(await http.GetStringAsync("/status")).RootElement;
+        Assert.Equal((409, "corrupt"), ((int)put.StatusCode, JsonElement.Parse(await put.Content.ReadAsStringAsync()).GetProperty("code").GetString()));
+        var status = JsonElement.Parse(await http.GetStringAsync("/status"));
         Assert.Equal("""[{"member_id":"0000000000000001","alarm":"CORRUPT"}]""", status.GetProperty("alarms").GetRawText());
         Assert.StartsWith("the alarm CORRUPT", status.GetProperty("health").GetString(), StringComparison.Ordinal);
         Assert.Equal((503, "ALARM CORRUPT"), await HealthAsync("/health"));
@@ -98,7 +98,7 @@ public sealed class AlarmTests(EtcdNode node) : IClassFixture<EtcdNode>
         async Task<string> PostAsync(string body)
         {
             using var reply = await http.PostAsync("/v3/maintenance/alarm", new StringContent(body));
-            return JsonDocument.Parse(await reply.Content.ReadAsStringAsync()).RootElement is var root && root.TryGetProperty("alarms", out var alarms) ? JsonSerializer.Serialize(alarms) : "";
+            return JsonElement.Parse(await reply.Content.ReadAsStringAsync()) is var root && root.TryGetProperty("alarms", out var alarms) ? JsonSerializer.Serialize(alarms) : "";
         }
 
         Assert.Equal("""[{"memberID":"5","alarm":"NOSPACE"}]""", await PostAsync("""{"action":"ACTIVATE","memberID":"5","alarm":"NOSPACE"}"""));
@@ -113,7 +113,7 @@ public sealed class AlarmTests(EtcdNode node) : IClassFixture<EtcdNode>
     {
         using var http = new HttpClient { BaseAddress = new Uri($"http://{node.Served.Address}") };
         using var reply = await http.GetAsync(path);
-        return ((int)reply.StatusCode, JsonDocument.Parse(await reply.Content.ReadAsStringAsync()).RootElement.GetProperty("reason").GetString()!);
+        return ((int)reply.StatusCode, JsonElement.Parse(await reply.Content.ReadAsStringAsync()).GetProperty("reason").GetString()!);
     }
 
     private async Task<string> ChangeAsync(Action action, ulong member, V3.AlarmType alarm)

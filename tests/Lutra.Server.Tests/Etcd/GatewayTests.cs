@@ -84,7 +84,7 @@ public sealed class GatewayTests(EtcdNode node) : IClassFixture<EtcdNode>
         Assert.Contains("""
             "users":["a \\ \"b\" : {c, d}"
             """, text, StringComparison.Ordinal);
-        Assert.Equal(User, JsonDocument.Parse(text).RootElement.GetProperty("users")[0].GetString());
+        Assert.Equal(User, JsonElement.Parse(text).GetProperty("users")[0].GetString());
         await PostAsync("/v3/auth/user/delete", JsonSerializer.Serialize(new { name = User }));
     }
 
@@ -112,7 +112,7 @@ public sealed class GatewayTests(EtcdNode node) : IClassFixture<EtcdNode>
     {
         using var answer = await node.Client.Http.GetAsync(path);
         Assert.Equal(HttpStatusCode.NotFound, answer.StatusCode);
-        var told = JsonDocument.Parse(await answer.Content.ReadAsStringAsync()).RootElement;
+        var told = JsonElement.Parse(await answer.Content.ReadAsStringAsync());
         Assert.Equal(404, told.GetProperty("errorCode").GetInt32());
         Assert.Contains("use v3", told.GetProperty("message").GetString(), StringComparison.Ordinal);
     }
@@ -199,7 +199,7 @@ public sealed class GatewayTests(EtcdNode node) : IClassFixture<EtcdNode>
         var (file, left, pieces) = (new List<byte>(), new List<long>(), 0);
         while (await lines.ReadLineAsync() is { } line)
         {
-            var piece = JsonDocument.Parse(line).RootElement.GetProperty("result");
+            var piece = JsonElement.Parse(line).GetProperty("result");
             file.AddRange(piece.GetProperty("blob").GetBytesFromBase64());
 
             // Zero values are omitted.
@@ -230,7 +230,7 @@ public sealed class GatewayTests(EtcdNode node) : IClassFixture<EtcdNode>
     {
         using var response = await node.Client.Http.PostAsync(path, new StringContent(body));
         Assert.Equal(status, (int)response.StatusCode);
-        var refusal = JsonDocument.Parse(await response.Content.ReadAsStringAsync()).RootElement;
+        var refusal = JsonElement.Parse(await response.Content.ReadAsStringAsync());
         Assert.Equal((code, message, message), (refusal.GetProperty("code").GetInt32(), refusal.GetProperty("message").GetString(), refusal.GetProperty("error").GetString()));
     }
 
@@ -252,7 +252,7 @@ public sealed class GatewayTests(EtcdNode node) : IClassFixture<EtcdNode>
     {
         using var response = await node.Client.Http.PostAsync("/v3/kv/range", new StringContent(body));
         Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
-        Assert.Equal(3, JsonDocument.Parse(await response.Content.ReadAsStringAsync()).RootElement.GetProperty("code").GetInt32());
+        Assert.Equal(3, JsonElement.Parse(await response.Content.ReadAsStringAsync()).GetProperty("code").GetInt32());
     }
 
     [Fact]
@@ -270,14 +270,14 @@ public sealed class GatewayTests(EtcdNode node) : IClassFixture<EtcdNode>
         Assert.All(Server.Etcd.Gateway.GatewayRoute.All, route => Assert.NotNull(route.Method));
 
     private static async Task<JsonElement> LineAsync(StreamReader lines) =>
-        JsonDocument.Parse((await lines.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(120)))!).RootElement.GetProperty("result");
+        JsonElement.Parse((await lines.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(120)))!).GetProperty("result");
 
     private async Task<JsonElement> PostAsync(string path, string body)
     {
         using var response = await node.Client.Http.PostAsync(path, new StringContent(body));
         var text = await response.Content.ReadAsStringAsync();
         Assert.True(response.IsSuccessStatusCode, text);
-        return JsonDocument.Parse(text).RootElement;
+        return JsonElement.Parse(text);
     }
 
     private static string Base64(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text));

@@ -34,7 +34,7 @@ public sealed partial class MetricsTests : IDisposable
                 names.UnionWith([$"{name}_bucket", $"{name}_sum", $"{name}_count"]);
         }
 
-        var dashboard = JsonDocument.Parse(RepositoryFiles.Read("dashboards/lutra.json")).RootElement;
+        var dashboard = JsonElement.Parse(RepositoryFiles.Read("dashboards/lutra.json"));
         var expressions = Expressions(dashboard).ToList();
         Assert.InRange(expressions.Count, 30, 200);
         foreach (var expression in expressions.Append(RepositoryFiles.Read("docs/reference/metrics.md")))

@@ -8,7 +8,7 @@ internal sealed class ApiDocument
 {
     public static readonly ApiDocument Own = new(RepositoryFiles.Read("src/Lutra.Server/Rest/OpenApi/openapi.json"));
 
-    public ApiDocument(string text) => Root = JsonDocument.Parse(text, new() { AllowDuplicateProperties = false }).RootElement;
+    public ApiDocument(string text) => Root = JsonElement.Parse(text, new() { AllowDuplicateProperties = false });
 
     public JsonElement Root { get; }
 

@@ -142,7 +142,7 @@ public sealed class BodyTests : IDisposable
             var target = line.Split(' ')[1];
             var template = ApiDocument.Own.TemplateOf(target) ?? throw new InvalidOperationException($"{target} is not in the document.");
             var schema = SchemaOf(template, line.Split(' ')[0], status);
-            Assert.Empty(ApiDocument.Own.Misfits(schema, JsonDocument.Parse(body).RootElement, $"{line}: {status} {body}"));
+            Assert.Empty(ApiDocument.Own.Misfits(schema, JsonElement.Parse(body), $"{line}: {status} {body}"));
             seen.Add(template);
         }
 
@@ -169,7 +169,7 @@ public sealed class BodyTests : IDisposable
             var line = await reader.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(60));
             if (!line!.StartsWith("data: ", StringComparison.Ordinal))
                 continue;
-            Assert.Empty(ApiDocument.Own.Misfits(schema, JsonDocument.Parse(line[6..]).RootElement, line));
+            Assert.Empty(ApiDocument.Own.Misfits(schema, JsonElement.Parse(line[6..]), line));
             messages++;
         }
     }
@@ -205,7 +205,7 @@ public sealed class BodyTests : IDisposable
         Assert.Single(Misfits("[]"));
         Assert.Empty(Misfits("""{"lease":1,"ttl":2,"revision":3}"""));
 
-        IEnumerable<string> Misfits(string json) => ApiDocument.Own.Misfits(schema, JsonDocument.Parse(json).RootElement, "it");
+        IEnumerable<string> Misfits(string json) => ApiDocument.Own.Misfits(schema, JsonElement.Parse(json), "it");
     }
 
     private static JsonElement SchemaOf(string template, string verb, int status)

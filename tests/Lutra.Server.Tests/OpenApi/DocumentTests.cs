@@ -83,7 +83,7 @@ public sealed partial class DocumentTests
     {
         var references = References(document.Root).ToHashSet();
         foreach (var reference in references)
-            document.Resolve(JsonDocument.Parse($$"""{"$ref":"{{reference}}"}""").RootElement);
+            document.Resolve(JsonElement.Parse($$"""{"$ref":"{{reference}}"}"""));
         foreach (var kind in document.Root.GetProperty("components").EnumerateObject().Where(one => one.Name != "securitySchemes"))
         {
             // A watch message is the text of a stream, to which OpenAPI cannot refer.

@@ -24,7 +24,7 @@ public sealed class MountTests
         Assert.Equal(200, (int)(await http.GetAsync("/store/readyz/non_learner")).StatusCode);
         Assert.Equal(405, (int)(await http.PostAsync("/store/keys", null)).StatusCode);
         Assert.Equal(404, (int)(await http.GetAsync("/key/a%2Fb")).StatusCode);
-        var page = JsonDocument.Parse(await http.GetStringAsync("/store/keys")).RootElement;
+        var page = JsonElement.Parse(await http.GetStringAsync("/store/keys"));
         Assert.Equal("a/b", page.GetProperty("keys")[0].GetProperty("key").GetString());
     }
 
@@ -54,7 +54,7 @@ public sealed class MountTests
         content.Headers.ContentType = new("application/octet-stream");
         using var answer = await http.PutAsync("/key/a", content);
         Assert.Equal(413, (int)answer.StatusCode);
-        var problem = JsonDocument.Parse(await answer.Content.ReadAsStringAsync()).RootElement;
+        var problem = JsonElement.Parse(await answer.Content.ReadAsStringAsync());
         Assert.Equal("too_large", problem.GetProperty("code").GetString());
         Assert.Contains("host application", problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
     }
@@ -127,7 +127,7 @@ public sealed class MountTests
         using var body = new StringContent("""{"value":"b"}""");
         body.Headers.ContentType = new("application/json");
         (await http.PutAsync(path, body)).EnsureSuccessStatusCode();
-        return JsonDocument.Parse(await http.GetStringAsync(path)).RootElement.GetProperty("value").GetString();
+        return JsonElement.Parse(await http.GetStringAsync(path)).GetProperty("value").GetString();
     }
 
     private static async Task<WebApplication> StartAsync(

@@ -40,7 +40,7 @@ public sealed class StreamedResultTests(EtcdNode node) : IClassFixture<EtcdNode>
         var page = JsonSerializer.Deserialize(buffered[3], LutraJson.Lenient.PageReply)!;
         Assert.Equal((Keys - 1, Keys, true, $"{name}598"), (page.Keys.Count, page.Count, page.More, page.Next));
         Assert.Equal(ValueOf(7), Encoding.UTF8.GetString(page.Keys[7].Value.Span));
-        Assert.Equal(Keys, JsonDocument.Parse(buffered[5]).RootElement.GetPropertyCount());
+        Assert.Equal(Keys, JsonElement.Parse(buffered[5]).GetPropertyCount());
         Assert.Equal(Keys, JsonSerializer.Deserialize(buffered[6], LutraJson.Lenient.TransactionReply)!.Results[0].Get!.Keys.Count);
     }
 

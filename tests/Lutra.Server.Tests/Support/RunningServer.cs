@@ -66,7 +66,7 @@ internal sealed record Answer(int Status, IReadOnlyDictionary<string, string> He
 {
     public string Text => Encoding.UTF8.GetString(Body);
 
-    public JsonElement Json => JsonDocument.Parse(Body).RootElement;
+    public JsonElement Json => JsonElement.Parse(Body);
 
     public static Answer Parse(byte[] bytes)
     {

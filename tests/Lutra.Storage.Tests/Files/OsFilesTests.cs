@@ -149,7 +149,8 @@ public sealed class OsFilesTests : FilesContract, IDisposable
         var scanner = File.OpenRead(Path.Combine(Files.Location, "b"));
         var change = deletes ? Task.Run(() => Files.Delete("b")) : Task.Run(() => Files.Rename("a", "b"));
         // On Windows the change waits for the reader, and nothing shows that it has begun.
-        await Task.WhenAny(change, Task.Delay(500));
+        await change.WaitAsync(TimeSpan.FromMilliseconds(500))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         await scanner.DisposeAsync();
         await change;
         Assert.Equal([deletes ? "a" : "b"], Files.List(""));

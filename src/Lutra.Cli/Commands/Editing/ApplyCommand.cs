@@ -86,7 +86,7 @@ internal sealed class ApplyCommand : ClientCommand
 
         var advice = CanUndo(client) ? $" To take it back: lutra undo {revision}" : "";
         if (writes)
-            await text.WriteLineAsync($"Applied as revision {revision}.{advice}");
+            await text.WriteLineAsync($"Applied as revision {revision}.{advice}", CancellationToken.None);
         if (writer.IsJson)
             ResultWriter.Json(ChangePreview.JsonOf(changes, plan.Unchanged, revision, writes, showValues.Of(parsed)));
         return ExitCode.Ok;

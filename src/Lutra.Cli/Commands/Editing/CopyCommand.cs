@@ -92,7 +92,7 @@ internal sealed class CopyCommand : ClientCommand
 
         var advice = CanUndo(client) ? $" To take it back: lutra undo {revision}" : "";
         if (writes)
-            await text.WriteLineAsync($"{(moves ? "Moved" : "Copied")} as revision {revision}.{advice}");
+            await text.WriteLineAsync($"{(moves ? "Moved" : "Copied")} as revision {revision}.{advice}", CancellationToken.None);
         if (writer.IsJson)
         {
             var json = ChangePreview.JsonOf(changes, plan.Unchanged, revision, writes, showValues.Of(parsed));

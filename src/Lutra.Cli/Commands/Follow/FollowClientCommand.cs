@@ -43,7 +43,7 @@ internal sealed class FollowStatusCommand() : FollowClientCommand(
             : null;
         string?[] lines = [FollowText.Summary(state), state.Failure, comparison, .. state.Obstacles, id];
         foreach (var line in lines.OfType<string>().Concat(state.Discarded ? await cluster.SavedCopiesAsync() : []))
-            await text.WriteLineAsync(line);
+            await text.WriteLineAsync(line, CancellationToken.None);
         return state is { Phase: FollowPhases.Diverged or FollowPhases.Refused } or { Failure: not null }
             or { LastComparison.Outcome: ComparisonOutcomes.KeysDiffer } or { Phase: FollowPhases.TakenOver, Obstacles: not [] }
             ? ExitCode.Error
@@ -58,7 +58,7 @@ internal sealed class FollowCompareCommand() : FollowClientCommand("compare", "C
     {
         await cluster.StateAsync();
         var comparison = (await cluster.CompareAsync()).LastComparison!;
-        await text.WriteLineAsync(FollowText.Of(comparison));
+        await text.WriteLineAsync(FollowText.Of(comparison), CancellationToken.None);
         return comparison.Outcome == ComparisonOutcomes.Equal ? ExitCode.Ok : ExitCode.Error;
     }
 }
@@ -83,7 +83,7 @@ internal sealed class FollowAbortCommand() : FollowClientCommand(
 
         await text.WriteLineAsync(before.Phase is FollowPhases.Freezing or FollowPhases.Thawing
             ? $"The takeover is aborted. {FollowText.Summary(after)}"
-            : $"No takeover is under way. {FollowText.Summary(after)}");
+            : $"No takeover is under way. {FollowText.Summary(after)}", CancellationToken.None);
         return ExitCode.Ok;
     }
 }

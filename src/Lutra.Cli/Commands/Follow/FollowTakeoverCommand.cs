@@ -44,7 +44,7 @@ internal sealed class FollowTakeoverCommand : FollowClientCommand
         }
         else if (state.Phase == FollowPhases.Freezing && confirmation.IsDryRun(parsed))
         {
-            await text.WriteLineAsync("A takeover is already in progress.");
+            await text.WriteLineAsync("A takeover is already in progress.", CancellationToken.None);
             return ExitCode.Ok;
         }
 

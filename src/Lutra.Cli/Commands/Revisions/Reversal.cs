@@ -28,14 +28,14 @@ internal abstract class Reversal<T>
         var endsWithPlan = choices.IsDryRun || plan.Writes == 0;
         var summary = endsWithPlan || !choices.IsConfirmed ? plan.Summary(Words, AdviceFor, isDone: false) : [];
         foreach (var line in summary.Concat(WarningsOf(plan)))
-            await text.WriteLineAsync(line);
+            await text.WriteLineAsync(line, CancellationToken.None);
         if (endsWithPlan)
             return plan.ExitCode;
         if (!choices.IsConfirmed && !await Confirmation.AskAsync(Question, cancellationToken))
             return ExitCode.Error;
         var done = await WriteAsync(plan.Keys, isJson, choices, cancellationToken);
         foreach (var line in done.Summary(Words, AdviceFor, isDone: true))
-            await text.WriteLineAsync(line);
+            await text.WriteLineAsync(line, CancellationToken.None);
         return done.ExitCode;
     }
 
@@ -84,7 +84,7 @@ internal abstract class Reversal<T>
         }, cancellationToken);
 
         if (plan.Keys > shown)
-            await text.WriteLineAsync($"  ... and {Plural.Of(plan.Keys - shown, "more key")}; --dry-run lists all");
+            await text.WriteLineAsync($"  ... and {Plural.Of(plan.Keys - shown, "more key")}; --dry-run lists all", CancellationToken.None);
         return plan;
     }
 

@@ -72,7 +72,7 @@ internal sealed class AuthApplyCommand : ClientCommand
                 return ExitCode.CompareFailed;
             }
 
-            await text.WriteLineAsync($"Applied as auth revision {plan.AuthRevision}.");
+            await text.WriteLineAsync($"Applied as auth revision {plan.AuthRevision}.", CancellationToken.None);
         }
 
         if (writer.IsJson)

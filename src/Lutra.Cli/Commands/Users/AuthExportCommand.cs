@@ -29,7 +29,7 @@ internal sealed class AuthExportCommand : ClientCommand
         if (writer.IsJson)
             ResultWriter.Json(JsonSerializer.SerializeToNode(accounts, AccountsJson.Lenient.AccountsBody)!);
         else
-            await Console.Out.WriteAsync(AccessFile.ToYaml(accounts));
+            await Console.Out.WriteAsync(AccessFile.ToYaml(accounts), CancellationToken.None);
         return ExitCode.Ok;
     }
 }

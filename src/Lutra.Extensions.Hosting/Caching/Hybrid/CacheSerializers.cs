@@ -57,7 +57,7 @@ internal sealed class CacheSerializers(IServiceProvider services, JsonSerializer
             return new Json<T>(Reflecting<T>());
         options = new(options);
         options.MakeReadOnly();
-        return new Json<T>((JsonTypeInfo<T>)options.GetTypeInfo(typeof(T)));
+        return new Json<T>(options.GetTypeInfo<T>());
     }
 
     // Microsoft's cache takes its JSON options from keyed services.

@@ -95,7 +95,7 @@ internal static class NewFolder
         try
         {
             return IdentityFile.Read(files) is { Formation: Fresh } identity && identity.BaseState == 0
-                && Folders.All(folder => folder.Length == 0 || !files.List(folder).Any());
+                && Folders.All(folder => folder.Length == 0 || files.List(folder).Count == 0);
         }
         catch (Exception unreadable) when (unreadable is DiskException or LutraException)
         {

@@ -99,7 +99,8 @@ internal sealed class ServerTls
             if (repeats.TryBegin() || isNew)
                 warn($"Disconnecting {who} at {connection.RemoteEndPoint}: {fault}.");
             connection.Features.Get<IConnectionLifetimeNotificationFeature>()!.RequestClose();
-            if (await Task.WhenAny(serving, Task.Delay(CloseTimeout)) != serving)
+            await serving.WaitAsync(CloseTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!serving.IsCompleted)
                 connection.Abort();
         }
 

@@ -28,7 +28,7 @@ internal static class Portrait
         var text = new StringBuilder();
         for (var revision = from; revision <= upTo; revision++)
         {
-            var hash = JsonDocument.Parse(await etcdctl.PrintAsync("endpoint", "hashkv", $"--rev={revision}", "-w", "json")).RootElement[0].GetProperty("HashKV");
+            var hash = JsonElement.Parse(await etcdctl.PrintAsync("endpoint", "hashkv", $"--rev={revision}", "-w", "json"))[0].GetProperty("HashKV");
             text.AppendLine($"{revision}: {hash.GetProperty("hash")} compacted at {hash.GetProperty("compact_revision")}");
         }
         return text.ToString();

@@ -123,7 +123,8 @@ internal sealed class Work : IAsyncDisposable
     {
         await stopCalling.CancelAsync();
         await stopWatching.CancelAsync();
-        await Task.WhenAny(Task.WhenAll([.. calling, .. watching]), Task.Delay(TimeSpan.FromSeconds(30)));
+        await Task.WhenAll([.. calling, .. watching]).WaitAsync(TimeSpan.FromSeconds(30))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         foreach (var writer in writers)
             await writer.DisposeAsync();
         foreach (var caller in machineCallers)
