@@ -14,10 +14,11 @@ public sealed class GatewayJsonTests
 
     [Theory]
     [InlineData("""{"key":"YQ==","rangeEnd":"\u0059g==","limit":1e3,"revision":"7","keys_only":true}""", null)]
-    [InlineData("""{"key":"YR==","sort_order":"DESCEND","sortTarget":3,"limit":2.0,"revision":null}""", null)]
+    [InlineData("""{"key":"YQ==","sort_order":"DESCEND","sortTarget":3,"limit":2.0,"revision":null}""", null)]
     [InlineData("""{"unknown":{"key":[1,{}]},"sort_order":"UNKNOWN","key":"YW\nJj"}""", null)]
     [InlineData("""{"limit":-9007199254740993,"revision":9007199254740993}""", """{"limit":"-9007199254740993","revision":"9007199254740993"}""")]
     [InlineData("""{"key":"-_8"}""", """{"key":"+/8="}""")]
+    [InlineData("""{"key":"YR==","range_end":"YW\nJ"}""", """{"key":"YQ==","range_end":"YWI="}""")]
     public void A_request_means_the_same_as_to_the_protobuf_parser(string json, string? canonical) =>
         Assert.Equal(Reference.Parse<V3.RangeRequest>(canonical ?? json).ToByteArray(), Parse(V3.RangeRequest.Descriptor, json));
 
@@ -28,6 +29,8 @@ public sealed class GatewayJsonTests
     [InlineData("""{"compare":{}}""")]
     [InlineData("""{"compare":[null]}""")]
     [InlineData("""{"compare":[{"key":"a"}]}""")]
+    [InlineData("""{"compare":[{"key":"YQ==="}]}""")]
+    [InlineData("""{"compare":[{"key":"YQ==YQ"}]}""")]
     [InlineData("""{"compare":[{"key":"\ud800"}]}""")]
     [InlineData("""{"compare":[{"version":1.5}]}""")]
     [InlineData("""{"compare":[{"version":9223372036854775808}]}""")]

@@ -135,9 +135,20 @@ internal static class GatewayJson
         var bytes = GC.AllocateUninitializedArray<byte>(reader.HasValueSequence ? (int)reader.ValueSequence.Length : reader.ValueSpan.Length);
         if (Base64.DecodeFromUtf8InPlace(bytes.AsSpan(0, reader.CopyString(bytes)), out var length) == OperationStatus.Done)
             return UnsafeByteOperations.UnsafeWrap(bytes.AsMemory(0, length));
-        var text = reader.GetString()!.Replace('-', '+').Replace('_', '/');
-        return Convert.TryFromBase64String(text, bytes, out length) || Convert.TryFromBase64String(text.PadRight((text.Length + 3) / 4 * 4, '='), bytes, out length)
-            ? UnsafeByteOperations.UnsafeWrap(bytes.AsMemory(0, length))
-            : throw new JsonException($"{field.Name} is not valid base64.");
+        return ReadLooseBase64(reader.GetString()!) ?? throw new JsonException($"{field.Name} is not valid base64.");
+    }
+
+    // .NET refuses unused bits that are set. So the last group is completed with zeros, and the bytes that they add are dropped.
+    private static ByteString? ReadLooseBase64(string text)
+    {
+        text = text.Replace('-', '+').Replace('_', '/').Replace("\r", "").Replace("\n", "");
+        var digits = text.TrimEnd('=');
+        var groups = (digits.Length + 3) / 4;
+        if (digits.Length % 4 == 1 || text.Length > groups * 4)
+            return null;
+        var bytes = new byte[groups * 3];
+        return Convert.TryFromBase64String(digits.PadRight(groups * 4, 'A'), bytes, out var length) && length == bytes.Length
+            ? UnsafeByteOperations.UnsafeWrap(bytes.AsMemory(0, digits.Length * 3 / 4))
+            : null;
     }
 }
