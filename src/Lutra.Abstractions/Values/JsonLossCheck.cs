@@ -19,6 +19,9 @@ internal static class JsonLossCheck
     /// <param name="reading">The options with which the value will be read.</param>
     public static void Modify(JsonTypeInfo contract, JsonSerializerOptions reading)
     {
+        // A contract gets its classifier only when it is complete, as the one for reading is.
+        if (JsonMembers.RefusalOf(reading.GetTypeInfo(contract.Type)) is { } refusal)
+            throw new JsonException(refusal);
         JsonMembers.RefuseDerived(contract);
         Doubt[] doubts =
         [

@@ -30,7 +30,8 @@ internal static class LosslessJson
         }
         catch (JsonException loss)
         {
-            throw new JsonException($"{typeof(T).Name} cannot be stored at {loss.Path}. {loss.Message}", loss.Path, null, null, loss);
+            var place = loss.Path is null ? "" : $" at {loss.Path}";
+            throw new JsonException($"{typeof(T).Name} cannot be stored{place}. {loss.Message}", loss.Path, null, null, loss);
         }
     }
 

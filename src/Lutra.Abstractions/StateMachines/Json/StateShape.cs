@@ -24,7 +24,7 @@ internal static class StateShape
         [typeof(Stack<>), typeof(ConcurrentStack<>), typeof(ImmutableStack<>), typeof(IImmutableStack<>)];
 
     /// <summary>Describes such data in a type and in those that it contains.</summary>
-    /// <exception cref="StateMachineException">One of the types is a stack.</exception>
+    /// <exception cref="StateMachineException">One of the types is a stack or a union, or has a classifier.</exception>
     public static IEnumerable<string> LossesOf(JsonTypeInfo root) => LossesOf(root.Type, root.Options, []);
 
     /// <summary>The same for a state. Asking the interface for its type makes Native AOT keep the members of all states.</summary>
@@ -64,6 +64,8 @@ internal static class StateShape
             yield break;
         if (contract.Kind == JsonTypeInfoKind.Enumerable && type.IsGenericType && Stacks.Contains(type.GetGenericTypeDefinition()))
             throw new StateMachineException("JSON reverses a stack each time that it is loaded. Use a List instead.");
+        if (JsonMembers.RefusalOf(contract) is { } refusal)
+            throw new StateMachineException(refusal);
         foreach (var lost in JsonMembers.UnrestoredFields(contract))
         {
             // The other fields of a collection may hold its elements.
