@@ -38,8 +38,11 @@ internal abstract class OptionsProbe
             var factory = services.Scope.GetRequiredService<IOptionsFactory<T>>();
             if (factory.GetType() == typeof(OptionsFactory<T>))
             {
-                factory = new OptionsFactory<T>(
-                    services.All<IConfigureOptions<T>>(), services.All<IPostConfigureOptions<T>>(), services.All<IValidateOptions<T>>());
+                var validators = services.All<IValidateOptions<T>>();
+#if NET11_0_OR_GREATER
+                validators = [.. validators.Select(each => each is IAsyncValidateOptions<T> slow ? new AwaitedValidator<T>(slow) : each)];
+#endif
+                factory = new OptionsFactory<T>(services.All<IConfigureOptions<T>>(), services.All<IPostConfigureOptions<T>>(), validators);
             }
 
             return factory.Create(name);
