@@ -174,7 +174,7 @@ internal sealed class Replica : IAsyncDisposable
     {
         var code = await program.Exit;
 
-        // An early 0 is a crash too: a .NET host exits with it when a BackgroundService throws.
+        // An early 0 is a crash too: before .NET 11, a host exits with it when a BackgroundService throws.
         var isDeliberate = (code == ExitCode.Ok && program.IsSteady) || code == JobExit.KilledBy(Signals.Terminate).Code;
         if (passedTurn is not { } turn || isDeliberate)
             return null;
