@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Amazon.S3.Util;
@@ -31,15 +30,14 @@ public sealed class S3Destination : IBackupDestination
 
     public async Task PutAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
     {
-        var bytes = MemoryMarshal.TryGetArray(content, out var segment) ? segment : content.ToArray();
-        var isSmall = bytes.Count <= SmallUploadBytesMax;
+        var isSmall = content.Length <= SmallUploadBytesMax;
         var operation = new S3Operation($"Writing {Location}/{name}", "s3:PutObject") { IsSmallUpload = isSmall };
         await requests.RunAsync(operation, SendAsync, cancellationToken).ConfigureAwait(false);
 
         // One signed body of known length. Buckets with Object Lock require the digest.
         async Task<PutObjectResponse> SendAsync(AmazonS3Client client, Action progressed, CancellationToken token)
         {
-            using var stream = new MemoryStream(bytes.Array!, bytes.Offset, bytes.Count, writable: false);
+            using var stream = new ReadOnlyMemoryStream(content);
             var request = new PutObjectRequest
             {
                 BucketName = address.Bucket,

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using System.Text.RegularExpressions;
+using System.Text.Unicode;
 
 namespace Lutra.Keyspace.Model;
 
@@ -74,20 +75,7 @@ internal static partial class AccountRules
             return Invalid($"The {what} name must not be empty.");
         if (name.Length > KeyspaceLimits.AuthNameBytesMax || Encoding.UTF8.GetByteCount(name) > KeyspaceLimits.AuthNameBytesMax)
             return new Refusal(LutraError.TooLarge, $"The name of a {what} can have at most {KeyspaceLimits.AuthNameBytesMax} bytes.");
-        return IsText(name) ? null : Invalid($"The {what} name is not valid Unicode.");
-    }
-
-    private static bool IsText(string name)
-    {
-        for (var at = 0; at < name.Length; at++)
-        {
-            if (!char.IsSurrogate(name[at]))
-                continue;
-            if (!char.IsHighSurrogate(name[at]) || at + 1 == name.Length || !char.IsLowSurrogate(name[++at]))
-                return false;
-        }
-
-        return true;
+        return Utf16.IsValid(name) ? null : Invalid($"The {what} name is not valid Unicode.");
     }
 
     public static Refusal Invalid(string message) => new(LutraError.InvalidArgument, message);

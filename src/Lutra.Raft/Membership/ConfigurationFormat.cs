@@ -67,17 +67,7 @@ internal static class ConfigurationFormat
     }
 
     /// <summary>Whether a text can be encoded: valid Unicode within the limit.</summary>
-    public static bool IsText(string text)
-    {
-        try
-        {
-            return Utf8.GetByteCount(text) <= TextBytesMax;
-        }
-        catch (EncoderFallbackException)
-        {
-            return false;
-        }
-    }
+    public static bool IsText(string text) => System.Text.Unicode.Utf16.IsValid(text) && Utf8.GetByteCount(text) <= TextBytesMax;
 
     /// <returns>Null if the bytes are invalid; <paramref name="problem"/> describes why.</returns>
     public static Configuration? Decode(ReadOnlySpan<byte> source, out string? problem)

@@ -1,7 +1,5 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Compression;
-using System.IO.Pipelines;
 using Lutra.Protocol.Etcd;
 using Lutra.Server.Transport.Http2;
 
@@ -27,7 +25,7 @@ internal static class GzipMessage
             throw NotGzip();
         try
         {
-            using var gzip = new GZipStream(PipeReader.Create(new ReadOnlySequence<byte>(compressed)).AsStream(), CompressionMode.Decompress);
+            using var gzip = new GZipStream(new ReadOnlyMemoryStream(compressed), CompressionMode.Decompress);
             while (gzip.Read(message.GetSpan(PieceBytes)) is > 0 and var count)
             {
                 message.Advance(count);
