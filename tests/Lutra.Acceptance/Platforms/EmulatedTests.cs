@@ -76,7 +76,7 @@ public abstract class EmulatedTests(string system, params string[] runnerOptions
         }
     }
 
-    public sealed class Windows() : EmulatedTests("win-x64", "-parallel", "none");
+    public sealed class Windows() : EmulatedTests("win-x64", "-parallelMode", "none");
 
     public sealed class Arm() : EmulatedTests("linux-arm64");
 }

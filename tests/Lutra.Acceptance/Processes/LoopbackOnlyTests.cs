@@ -28,7 +28,7 @@ public sealed class LoopbackOnlyTests
         await LutraProcess.SucceedAsync(
         [
             .. Isolate, .. AwsVariables.Only(), "dotnet", tests.Assembly.Location,
-            "-namespace", tests.Namespace!, "-maxThreads", "unlimited", "-xml", report,
+            "-namespace", tests.Namespace!, "-maxThreads", "unlimited", "-result-xml", report,
         ]);
 
         var results = XDocument.Load(report);

@@ -24,8 +24,9 @@ public sealed class S3ProtocolTests
 
         var head = Assert.Single(store.Requests);
         Assert.True(content.AsSpan().SequenceEqual(received));
+        Assert.StartsWith("PUT /bucket/prefix/a/b?x-id=PutObject ", head, StringComparison.Ordinal);
         Assert.All(
-            ["PUT /bucket/prefix/a/b ", "Content-Length: 20000000", "Content-MD5: ", $"x-amz-content-sha256: {Convert.ToHexString(SHA256.HashData(content))}"],
+            ["Content-Length: 20000000", "Content-MD5: ", $"x-amz-content-sha256: {Convert.ToHexString(SHA256.HashData(content))}"],
             part => Assert.Contains(part, head, StringComparison.OrdinalIgnoreCase));
         Assert.All(["chunked", "x-amz-trailer", "checksum"], part => Assert.DoesNotContain(part, head, StringComparison.OrdinalIgnoreCase));
     }
