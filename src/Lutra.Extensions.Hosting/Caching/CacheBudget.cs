@@ -81,10 +81,17 @@ internal sealed class CacheBudget
         }
     }
 
-    public async ValueTask<bool> TrySpendAsync(long bytes, CancellationToken cancellationToken)
+    /// <returns>Null if the budget or the quota has no room for the write.</returns>
+    public async ValueTask<TransactionResult?> TryWriteAsync(
+        long bytes, Func<ValueTask<TransactionResult>> write, CancellationToken cancellationToken)
     {
-        if (!await room.TryTakeAsync(bytes, cancellationToken).ConfigureAwait(false))
-            return false;
+        using var claim = await room.TakeAsync(bytes, cancellationToken).ConfigureAwait(false);
+        var isAdmitted = claim is not null && await TrySpendAsync(bytes, cancellationToken).ConfigureAwait(false);
+        return isAdmitted ? await write().ConfigureAwait(false) : null;
+    }
+
+    private async ValueTask<bool> TrySpendAsync(long bytes, CancellationToken cancellationToken)
+    {
         while (true)
         {
             Task reserved;

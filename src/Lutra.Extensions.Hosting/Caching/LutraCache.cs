@@ -134,7 +134,8 @@ internal sealed partial class LutraCache(ILutraClient store, string prefix, Cons
             WindowMillis = (long)Math.Ceiling(window?.TotalMilliseconds ?? 0),
         };
         var put = new PutOperation(Encoding.UTF8.GetBytes(NameOf(key)), entry.ToBytes());
-        if (!await room.TryTakeAsync(CacheLedger.CostOf(put.Key, put.Value.Length), cancellationToken).ConfigureAwait(false))
+        using var claim = await room.TakeAsync(CacheLedger.CostOf(put.Key, put.Value.Length), cancellationToken).ConfigureAwait(false);
+        if (claim is null)
         {
             throw new LutraException(
                 LutraError.QuotaExceeded,

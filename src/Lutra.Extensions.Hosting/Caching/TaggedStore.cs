@@ -105,9 +105,8 @@ internal sealed class TaggedStore
         var cost = puts.Concat(announcements).Sum(put => CacheLedger.CostOf(put.Key, put.Value.Length))
             + tags.Sum(tag => CacheLedger.CostOf(tag.From, deadline.Length));
         return TryAsync(
-            async token => await Budget.TrySpendAsync(cost, token).ConfigureAwait(false)
-                ? await Leases.WriteAsync(Bounded(lifetime), lease => store.TransactAsync(With(lease), token), token).ConfigureAwait(false)
-                : null,
+            token => Budget.TryWriteAsync(
+                cost, () => Leases.WriteAsync(Bounded(lifetime), lease => store.TransactAsync(With(lease), token), token), token),
             announced is null ? Timeout : ChangeTimeout);
 
         TransactionOperation With(long lease) => new(

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using System.Text;
 using Lutra.Extensions.Tests.Support;
 using Medallion.Threading;
 using Microsoft.AspNetCore.DataProtection;
@@ -90,11 +89,7 @@ public sealed class ApplicationPrefixTests(RunningStore own) : IClassFixture<Run
     public async Task Caches_leave_room_in_the_quota_for_locks(string prefix)
     {
         const int Quota = 1 << 20;
-        using var http = new HttpClient();
-        var json = $$"""{"quotas":[{"prefix":"{{prefix}}","bytes":{{Quota}}}]}""";
-        using var quotas = new StringContent(json, Encoding.UTF8, "application/json");
-        (await http.PutAsync($"http://{own.Address}/auth/accounts", quotas)).EnsureSuccessStatusCode();
-        await Poll.UntilAsync(() => own.Node.Host.QuotaUses.Any(use => use.Quota.Prefix == prefix));
+        await own.SetQuotaAsync(prefix, Quota);
         using var host = Build(prefix, services =>
         {
             services.AddLutraCache(options => options.Prefix = $"{prefix}cache/");

@@ -1,3 +1,4 @@
+using System.Text;
 using Lutra.Client;
 using Lutra.Extensions.Tests.Support;
 using Lutra.Server;
@@ -25,6 +26,16 @@ public sealed class RunningStore : IAsyncLifetime
     }
 
     public LutraClient Connect(LutraTransport transport = LutraTransport.Grpc) => PatientClient.Connect(Address, transport);
+
+    /// <summary>Replaces all accounts, so only for a store that one class of tests has to itself.</summary>
+    public async Task SetQuotaAsync(string prefix, long bytes)
+    {
+        using var http = new HttpClient();
+        var json = $$"""{"quotas":[{"prefix":"{{prefix}}","bytes":{{bytes}}}]}""";
+        using var quotas = new StringContent(json, Encoding.UTF8, "application/json");
+        (await http.PutAsync($"http://{Address}/auth/accounts", quotas)).EnsureSuccessStatusCode();
+        await Poll.UntilAsync(() => Node.Host.QuotaUses.Any(use => use.Quota.Prefix == prefix));
+    }
 
     public async ValueTask DisposeAsync()
     {
