@@ -34,6 +34,21 @@ public sealed class InstallTests
     }
 
     [Fact]
+    public async Task A_project_for_an_older_runtime_is_told_that_the_node_needs_a_newer_one()
+    {
+        using var user = new UserFolder();
+        File.WriteAllText(user.PathOf("Older.csproj"), """
+            <Project Sdk="Microsoft.NET.Sdk">
+              <PropertyGroup><TargetFramework>net8.0</TargetFramework></PropertyGroup>
+              <ItemGroup><PackageReference Include="Lutra.Node" Version="$(LutraVersion)" /></ItemGroup>
+            </Project>
+            """);
+        using var restore = user.Start("dotnet", "restore", "--disable-build-servers");
+        await restore.ExitedAsync(TimeSpan.FromMinutes(3));
+        Assert.Matches(@"NU1202: Package Lutra\.Node .*net11\.0", restore.Output);
+    }
+
+    [Fact]
     public async Task A_program_embeds_a_node_by_its_package()
     {
         using var user = new UserFolder();
