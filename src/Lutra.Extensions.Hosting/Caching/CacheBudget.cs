@@ -41,7 +41,7 @@ internal sealed class CacheBudget
     {
         (this.store, prefix, this.limit, this.timeout, this.logger) = (store, keys.Prefix, limit, timeout, logger);
         ledger = new CacheLedger(store, keys);
-        room = new QuotaRoom(store, keys.Prefix, timeout / 4);
+        room = new QuotaRoom(store, keys.Prefix, timeout / 4, TimeProvider.System);
         reclaiming = new Throttled(ledger.ReclaimAsync);
         measuring = new Throttled(MeasureCapacityAsync);
         settling = new Throttled(() => TrySpendAsync(1, CancellationToken.None).AsTask());
@@ -85,9 +85,21 @@ internal sealed class CacheBudget
     public async ValueTask<TransactionResult?> TryWriteAsync(
         long bytes, Func<ValueTask<TransactionResult>> write, CancellationToken cancellationToken)
     {
-        using var claim = await room.TakeAsync(bytes, cancellationToken).ConfigureAwait(false);
+        using var claim = await TakeRoomAsync(bytes, cancellationToken).ConfigureAwait(false);
         var isAdmitted = claim is not null && await TrySpendAsync(bytes, cancellationToken).ConfigureAwait(false);
         return isAdmitted ? await write().ConfigureAwait(false) : null;
+    }
+
+    private async ValueTask<QuotaRoom.Claim?> TakeRoomAsync(long bytes, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await room.TakeAsync(bytes, cancellationToken).ConfigureAwait(false);
+        }
+        catch (LutraException slow) when (slow.Error == LutraError.Overloaded)
+        {
+            return null; // A burst of writes is no outage.
+        }
     }
 
     private async ValueTask<bool> TrySpendAsync(long bytes, CancellationToken cancellationToken)

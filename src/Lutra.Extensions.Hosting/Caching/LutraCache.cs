@@ -20,7 +20,7 @@ internal sealed partial class LutraCache(ILutraClient store, string prefix, Cons
     private static readonly TimeSpan LifetimeMax = TimeSpan.FromDays(100 * 365);
 
     private readonly ReadOptions read = new(consistency);
-    private readonly QuotaRoom room = new(store, prefix, timeout: TimeSpan.FromSeconds(2));
+    private readonly QuotaRoom room = new(store, prefix, timeout: TimeSpan.FromSeconds(10), TimeProvider.System);
     private readonly SharedLeases leases = new(store, time);
     private readonly PutBatches batches = new(store, time);
 
