@@ -12,7 +12,7 @@ namespace Lutra.Extensions.Hosting.Caching;
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore without a wait handle holds nothing.")]
 internal sealed class QuotaRoom
 {
-    // So many caches can write at once on the same measurement, and still not fill the quota.
+    // On one measurement, a cache writes this part of the free space, and one more value.
     private const int Parts = 32;
 
     private static readonly TimeSpan RefreshAfter = TimeSpan.FromSeconds(5);
