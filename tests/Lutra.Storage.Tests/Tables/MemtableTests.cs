@@ -89,6 +89,19 @@ public sealed class MemtableTests
     }
 
     [Fact]
+    public void A_full_memtable_is_searched_for_few_of_the_keys_that_it_lacks()
+    {
+        const int Keys = 100_000;
+        var memtable = new CurrentTableVersion(new TableOptions(), [], default).Latest.TableVersion.Active;
+        for (var number = 0; number < Keys; number++)
+            memtable.Put(BitConverter.GetBytes(number), 1, []);
+
+        var searched = Enumerable.Range(0, 2 * Keys).ToLookup(number => memtable.MayHave(BitConverter.GetBytes(number)));
+        Assert.Equal(Enumerable.Range(0, Keys), searched[true].Take(Keys));
+        Assert.InRange(searched[false].Count(), Keys * 0.98, Keys);
+    }
+
+    [Fact]
     public void Keys_of_every_length_are_ordered_by_their_bytes() => Seeded.ForAll(20_000, random =>
     {
         var left = random.GetItems<byte>([0, 0x7F, 0x80, 0xFF], random.Next(80));

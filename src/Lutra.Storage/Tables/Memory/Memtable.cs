@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Lutra.Raft;
 using Lutra.Storage.Checks;
+using Lutra.Storage.Tables.Format;
 using Lutra.Storage.Tables.Reading;
 
 namespace Lutra.Storage.Tables.Memory;
@@ -31,6 +32,9 @@ internal sealed class Memtable
     private readonly Arena values;
     private readonly uint head;
 
+    // Most lookups are for keys that only the tables have, and a search would cost as much as finding them there.
+    private readonly TableFilter filter;
+
     // For each first byte of a key; writer only.
     private readonly Section?[] sections = new Section[byte.MaxValue + 1];
     private int levels = 1;
@@ -41,8 +45,10 @@ internal sealed class Memtable
     // Deterministic: the same puts build the same list in every run.
     private uint heightState = 0x9E3779B9;
 
-    public Memtable(ChunkPool? pool = null)
+    /// <param name="keysExpected">With more keys, more lookups of absent ones need a search.</param>
+    public Memtable(ChunkPool? pool = null, int keysExpected = 0)
     {
+        filter = TableFilter.For(keysExpected);
         values = new Arena(pool);
         head = arena.Allocate(LinksAt + (HeightMax * sizeof(uint)));
         ref var node = ref arena.At(head);
@@ -82,6 +88,7 @@ internal sealed class Memtable
     public void Put(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> start, ReadOnlySpan<byte> rest = default)
     {
         Rule.Holds(Applied == default, "A memtable that waits for its flush no longer changes.");
+        filter.Add(KeyHash.Of(key));
         var height = NextHeight();
         var size = LinksAt + (height * sizeof(uint)) + key.Length;
         var section = SectionOf(key);
@@ -118,7 +125,10 @@ internal sealed class Memtable
     /// Finds the newest version at or below <paramref name="versionMax"/> among the first <paramref name="visible"/> puts.
     /// </summary>
     public bool TryGet(ReadOnlySpan<byte> key, ulong versionMax, uint visible, out ulong version, out ReadOnlyMemory<byte> value) =>
-        TryRead(FirstFrom(key, versionMax), key, visible, out version, out value);
+        TryRead(MayHave(key) ? FirstFrom(key, versionMax) : 0, key, visible, out version, out value);
+
+    /// <summary>False for most absent keys, and never for the key of a put that the caller can see.</summary>
+    public bool MayHave(ReadOnlySpan<byte> key) => filter.MayContain(KeyHash.Of(key));
 
     /// <summary>The same among all puts. It saves a following put of the key its search. Writer only.</summary>
     public bool TryGetAsWriter(ReadOnlySpan<byte> key, ulong versionMax, out ulong version, out ReadOnlyMemory<byte> value) =>

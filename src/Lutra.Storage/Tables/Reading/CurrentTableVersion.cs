@@ -16,6 +16,10 @@ internal sealed class CurrentTableVersion
     /// <summary>Full memtables that may wait for a flush, beside the active one.</summary>
     public const int WaitingMax = 2;
 
+    // The average size of a memtable's entries for puts of 256 bytes. Its filter then takes a hundredth of its size.
+    private const int BytesPerKey = 128;
+    private const int FilteredKeysMax = 1 << 20;
+
     private readonly TableOptions options;
     private readonly Lock swap = new();
     private readonly ChunkPool chunks = new();
@@ -254,7 +258,7 @@ internal sealed class CurrentTableVersion
     private void PublishState(TableVersion version, LogPosition applied) =>
         Volatile.Write(ref published, new Published(version, version.Active.Count, applied, Gaps.Sequence));
 
-    private Memtable NewMemtable() => new(chunks);
+    private Memtable NewMemtable() => new(chunks, keysExpected: Math.Min(options.MemtableBytes / BytesPerKey, FilteredKeysMax));
 
     private void RequireNoInstallation()
     {
