@@ -43,6 +43,19 @@ public sealed class BlockMemoryTests
         Assert.Equal(0, memory.UsedBytes + memory.UnusedBytes);
     }
 
+    [Fact]
+    public void The_memory_of_sizes_that_no_longer_occur_is_given_back()
+    {
+        var memory = new BlockMemory(capacityBytes: 1 << 30);
+        for (var sizeBytes = 16 << 10; sizeBytes < 400 << 10; sizeBytes += 1 << 10)
+        {
+            memory.Return(memory.TryRent(sizeBytes)!);
+            Assert.InRange(memory.UnusedBytes, 0, 16 << 20);
+        }
+
+        memory.FreeUnused();
+    }
+
     private static unsafe nint AddressOf(NativeBuffer buffer)
     {
         using var pin = buffer.Pin();

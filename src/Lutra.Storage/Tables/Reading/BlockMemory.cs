@@ -9,6 +9,9 @@ namespace Lutra.Storage.Tables.Reading;
 /// </summary>
 internal sealed unsafe class BlockMemory(long capacityBytes)
 {
+    // The sizes of blocks follow those of the values, so memory that is kept for one size may never be needed again.
+    private const int UnusedBytesMax = 16 * 1024 * 1024;
+
     private const int GranuleBytes = 1024;
 
     private readonly Dictionary<int, Stack<nint>> unused = [];
@@ -51,6 +54,8 @@ internal sealed unsafe class BlockMemory(long capacityBytes)
         same.Push(buffer.TakeBack());
         usedBytes -= reserved;
         UnusedBytes += reserved;
+        if (UnusedBytes > UnusedBytesMax)
+            FreeUnused();
     }
 
     /// <summary>Gives back to the system what no block uses.</summary>
