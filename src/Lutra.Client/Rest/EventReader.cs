@@ -6,10 +6,8 @@ namespace Lutra.Client.Rest;
 
 /// <summary>Reads Server-Sent Events (WHATWG HTML, section 9.2) with one data line per message, as Lutra sends them.</summary>
 /// <param name="received">Called for each part of an unfinished line.</param>
-internal sealed class EventReader(Stream stream, int lineBytesMax, Action received)
+internal sealed class EventReader(PipeReader pipe, int lineBytesMax, Action received)
 {
-    private readonly PipeReader pipe = PipeReader.Create(stream);
-
     /// <summary>
     /// The next message; null at the end of the stream. Throws <see cref="IOException"/> if the connection breaks or a line is too long.
     /// </summary>
@@ -38,25 +36,23 @@ internal sealed class EventReader(Stream stream, int lineBytesMax, Action receiv
         return line[(line.Length > start && line[start] == (byte)' ' ? start + 1 : start)..];
     }
 
+    // The parts of a line do not stay in the pipe, where each read would walk through all of them.
     private async ValueTask<byte[]?> ReadLineAsync(CancellationToken cancellationToken)
     {
-        for (var searched = 0L; ;)
+        for (var line = new ArrayBufferWriter<byte>(); ;)
         {
             var read = await pipe.ReadAsync(cancellationToken).ConfigureAwait(false);
-            if (read.Buffer.Slice(searched).PositionOf((byte)'\n') is { } end)
-            {
-                var line = read.Buffer.Slice(0, end).ToArray();
-                pipe.AdvanceTo(read.Buffer.GetPosition(1, end));
-                return line is [.., (byte)'\r'] ? line[..^1] : line;
-            }
-
+            var end = read.Buffer.PositionOf((byte)'\n');
+            foreach (var part in read.Buffer.Slice(0, end ?? read.Buffer.End))
+                line.Write(part.Span);
+            pipe.AdvanceTo(end is null ? read.Buffer.End : read.Buffer.GetPosition(1, end.Value));
+            if (end is not null)
+                return (line.WrittenSpan is [.. var text, (byte)'\r'] ? text : line.WrittenSpan).ToArray();
             if (read.IsCompleted)
                 return null;
-            if (read.Buffer.Length > lineBytesMax)
+            if (line.WrittenCount > lineBytesMax)
                 throw new IOException($"a message has more than {lineBytesMax} bytes");
             received();
-            searched = read.Buffer.Length;
-            pipe.AdvanceTo(read.Buffer.Start, read.Buffer.End);
         }
     }
 }

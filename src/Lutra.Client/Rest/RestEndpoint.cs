@@ -81,9 +81,16 @@ internal sealed class RestEndpoint(HttpClient http, Uri endpoint) : ILutraClient
 
     public async ValueTask<RangeResult> RangeAsync(RangeOperation range, ReadOptions options = default, CancellationToken cancellationToken = default)
     {
-        var answer = await SendAsync(HttpMethod.Get, RangeUrl.Of(range, options), null, null, isWrite: false, cancellationToken, isLocal: options.Consistency == Consistency.Local).ConfigureAwait(false);
-        if (!RangeUrl.IsOneKey(range))
-            return Parse(Succeeded(answer, isWrite: false), LutraJson.Lenient.PageReply, ReplyReader.ToResult, isWrite: false);
+        var isPage = !RangeUrl.IsOneKey(range);
+        var answer = await SendAsync(
+            HttpMethod.Get, RangeUrl.Of(range, options), null, null, isWrite: false, cancellationToken,
+            isLocal: options.Consistency == Consistency.Local, mayCut: isPage && options.CanShrink).ConfigureAwait(false);
+        if (isPage)
+        {
+            var page = Parse(Succeeded(answer, isWrite: false), LutraJson.Lenient.PageReply, ReplyReader.ToResult, isWrite: false);
+            return answer.IsCut ? page with { More = true } : page;
+        }
+
         if (answer.Status == HttpStatusCode.NotFound && ProblemReader.Read(answer.Body)?.Code == ProblemCodes.KeyNotFound)
             return new RangeResult(answer.Revision, [], 0, false);
         var found = Parse(Succeeded(answer, isWrite: false), LutraJson.Lenient.KeyValueBody, ReplyReader.ToKeyValue, isWrite: false);
@@ -205,8 +212,10 @@ internal sealed class RestEndpoint(HttpClient http, Uri endpoint) : ILutraClient
         Succeeded(await SendAsync(method, target, content, options.IdempotencyKey, isWrite: true, cancellationToken).ConfigureAwait(false), isWrite: true);
 
     /// <param name="isLocal">The node answers without the others, so the call must not depend on a login.</param>
+    /// <param name="mayCut">The response is a page, which may become a <see cref="CutPage"/>.</param>
     internal async ValueTask<Answer> SendAsync(
-        HttpMethod method, string target, HttpContent? content, string? idempotencyKey, bool isWrite, CancellationToken cancellationToken, bool isLocal = false)
+        HttpMethod method, string target, HttpContent? content, string? idempotencyKey, bool isWrite, CancellationToken cancellationToken,
+        bool isLocal = false, bool mayCut = false)
     {
         using var request = new HttpRequestMessage(method, new Uri(baseAddress + target, AsWritten)) { Content = content };
         request.Options.Set(IsLocal, isLocal);
@@ -217,8 +226,8 @@ internal sealed class RestEndpoint(HttpClient http, Uri endpoint) : ILutraClient
             using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken)
                 .ConfigureAwait(false);
             IsDegraded = response.Headers.Contains(LutraHeaders.Degraded);
-            var body = await ReadAsync(response.Content, cancellationToken).ConfigureAwait(false);
-            return new Answer(response.StatusCode, body, RevisionOf(response));
+            var (body, isCut) = await ReadAsync(response.Content, mayCut, cancellationToken).ConfigureAwait(false);
+            return new Answer(response.StatusCode, body, RevisionOf(response)) { IsCut = isCut };
         }
         catch (HttpRequestException failure) when (HttpConnections.IsBeforeSending(failure))
         {
@@ -235,20 +244,22 @@ internal sealed class RestEndpoint(HttpClient http, Uri endpoint) : ILutraClient
         }
     }
 
-    private async ValueTask<byte[]> ReadAsync(HttpContent content, CancellationToken cancellationToken)
+    private async ValueTask<(byte[] Body, bool IsCut)> ReadAsync(HttpContent content, bool mayCut, CancellationToken cancellationToken)
     {
         var stream = await content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
         var body = new ArrayBufferWriter<byte>();
         while (await stream.ReadAsync(body.GetMemory(), cancellationToken).ConfigureAwait(false) is > 0 and var count)
         {
             body.Advance(count);
+            if (mayCut && body.WrittenCount >= CutPage.Bytes)
+                return (body.WrittenSpan.ToArray(), true);
             var sizeBytes = content.Headers.ContentLength ?? body.WrittenCount;
             Attempt.Received(sizeBytes);
             if (sizeBytes > http.MaxResponseContentBufferSize)
                 throw new IOException($"The response has more than {http.MaxResponseContentBufferSize} bytes.");
         }
 
-        return body.WrittenSpan.ToArray();
+        return (body.WrittenSpan.ToArray(), false);
     }
 
     private static Revision RevisionOf(HttpResponseMessage response) =>
@@ -265,7 +276,7 @@ internal sealed class RestEndpoint(HttpClient http, Uri endpoint) : ILutraClient
     {
         try
         {
-            var reply = JsonSerializer.Deserialize(answer.Body, shape);
+            var reply = JsonSerializer.Deserialize(answer.IsCut ? CutPage.Close(answer.Body) : answer.Body, shape);
             return reply is null ? throw Unreadable(isWrite, null) : read(reply);
         }
         catch (Exception broken) when (broken is JsonException or FormatException or ArgumentNullException or InvalidOperationException)
@@ -278,5 +289,8 @@ internal sealed class RestEndpoint(HttpClient http, Uri endpoint) : ILutraClient
         ? new LutraException(LutraError.OutcomeUnknown, $"{name} sent an invalid response: the write may or may not have been applied.", cause)
         : new LutraException(LutraError.Unavailable, $"{name} sent an invalid response.", cause);
 
-    internal sealed record Answer(HttpStatusCode Status, byte[] Body, Revision Revision);
+    internal sealed record Answer(HttpStatusCode Status, byte[] Body, Revision Revision)
+    {
+        public bool IsCut { get; init; }
+    }
 }

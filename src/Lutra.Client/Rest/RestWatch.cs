@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Globalization;
+using System.IO.Pipelines;
 using System.Net;
 using System.Runtime.CompilerServices;
 using System.Text;
@@ -36,7 +37,7 @@ internal sealed class RestWatch(HttpClient http, string baseAddress, string name
 
         var stream = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
         await using var streamScope = stream.ConfigureAwait(false);
-        var events = new EventReader(stream, HttpConnections.ResponseBytesMax, received: () => silence.CancelAfter(Silence));
+        var events = new EventReader(PipeReader.Create(stream), HttpConnections.ResponseBytesMax, () => silence.CancelAfter(Silence));
         while (true)
         {
             silence.CancelAfter(Silence);

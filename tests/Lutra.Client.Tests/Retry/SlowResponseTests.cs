@@ -82,7 +82,7 @@ public sealed class SlowResponseTests
     public async Task Each_part_of_a_long_event_of_a_watch_counts_as_progress()
     {
         var (pipe, parts) = (new Pipe(), 0);
-        var reading = new EventReader(pipe.Reader.AsStream(), int.MaxValue, () => parts++).ReadAsync(default).AsTask();
+        var reading = new EventReader(pipe.Reader, int.MaxValue, () => parts++).ReadAsync(default).AsTask();
         foreach (var part in (string[])["data: a", "b", "c"])
         {
             var before = parts;
@@ -92,6 +92,18 @@ public sealed class SlowResponseTests
 
         await pipe.Writer.WriteAsync("\n\n"u8.ToArray());
         Assert.Equal("abc"u8.ToArray(), (await reading)?.Data);
+    }
+
+    [Fact]
+    public async Task The_parts_of_a_long_event_are_taken_from_the_pipe_as_they_arrive()
+    {
+        using var stop = new CancellationTokenSource();
+        var pipe = new Pipe();
+        await pipe.Writer.WriteAsync("data: a"u8.ToArray());
+        var reading = new EventReader(pipe.Reader, int.MaxValue, received: stop.Cancel).ReadAsync(stop.Token).AsTask();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading);
+        await pipe.Writer.CompleteAsync();
+        Assert.Equal(0, (await pipe.Reader.ReadAsync()).Buffer.Length);
     }
 
     /// <summary>Lists a store with one key, and returns the length of its value.</summary>
