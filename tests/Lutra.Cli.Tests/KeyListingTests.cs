@@ -1,9 +1,12 @@
+using System.Buffers;
 using System.Text;
 using System.Text.Json.Nodes;
+using Lutra.Abstractions;
 using Lutra.Abstractions.Values;
 using Lutra.Cli.Commands.Keys;
 using Lutra.Cli.Output;
 using Lutra.Cli.Tests.BadInput;
+using Lutra.Client;
 
 namespace Lutra.Cli.Tests;
 
@@ -88,6 +91,27 @@ public sealed class KeyListingTests
         Assert.Equal("é\\x1b\\xff a\\xc2\\x85\\x0dz\r\n", PrintableText.Of([.. "é\e"u8, 0xff, .. " a\u0085\rz\r\n"u8], keepsLines: true));
     }
 
+    [Fact]
+    public void Any_bytes_are_printed_as_their_characters_or_as_escapes() => Seeded.ForAll(20_000, random =>
+    {
+        byte[][] pieces =
+        [
+            .. "a~ \n\r\t\e\0\u007f\u0085\u00a0é語\ufffd🦦".EnumerateRunes().Select(rune => Encoding.UTF8.GetBytes($"{rune}")),
+            [(byte)random.Next(256)], [0xe8, 0xaa], [0xc0, 0x8a], [0xed, 0xa0, 0x80], [0xf4, 0x90, 0x80, 0x80],
+        ];
+        byte[] bytes = [.. random.GetItems(pieces, random.Next(8)).SelectMany(piece => piece)];
+        var (keepsLines, expected) = (random.Next(2) == 0, new StringBuilder());
+        for (int at = 0, length; at < bytes.Length; at += length)
+        {
+            var isValid = Rune.DecodeFromUtf8(bytes.AsSpan(at), out var rune, out length) == OperationStatus.Done;
+            var isLayout = keepsLines && bytes[at..] is [(byte)'\n' or (byte)'\t', ..] or [(byte)'\r', (byte)'\n', ..];
+            var escapes = bytes.Skip(at).Take(length).Select(each => $"\\x{each:x2}");
+            expected.Append(isValid && (isLayout || !Rune.IsControl(rune)) ? $"{rune}" : string.Concat(escapes));
+        }
+
+        Assert.Equal(expected.ToString(), PrintableText.Of(bytes, keepsLines));
+    });
+
     [Theory]
     [InlineData("keys")]
     [InlineData("search k")]
@@ -99,6 +123,22 @@ public sealed class KeyListingTests
         var run = await CommandRun.OfAsync([.. command.Split(' '), "-s", served.Address, "--timeout", "60s"]);
         Assert.Equal(5000, run.Output.Count('\n'));
         Assert.InRange(await served.CountCallsAsync("Range"), 1, 4);
+    }
+
+    [Fact]
+    public async Task A_huge_page_over_REST_is_cut_short_and_not_read_again()
+    {
+        await using var served = await ServedNode.StartAsync();
+        string[] values = [.. Enumerable.Repeat("small", 16), .. Enumerable.Repeat(Incompressible.Text(1_000_000), 20)];
+        foreach (var (number, value) in values.Index())
+            await served.Node.PutAsync($"{number:00}", value);
+        await using var client = new LutraClient(
+            new LutraClientOptions { Endpoints = [new Uri($"http://{served.Address}")], Transport = LutraTransport.Rest });
+
+        var pages = await new RangePager(client).PagesAsync(new RangeOperation(KeyRange.All), default).ToListAsync();
+        Assert.Equal(values, pages.SelectMany(page => page.KeyValues).Select(key => key.Text()));
+        Assert.Equal([16, 8, 2], pages.Take(3).Select(page => page.KeyValues.Length));
+        Assert.Equal(values.Length, (await client.RangeAsync(new RangeOperation(KeyRange.All))).KeyValues.Length);
     }
 
     [Fact]

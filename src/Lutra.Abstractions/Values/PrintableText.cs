@@ -6,8 +6,13 @@ namespace Lutra.Abstractions.Values;
 /// <summary>Makes text from outside safe for a log or a terminal: control characters and invalid UTF-8 become \xNN.</summary>
 internal static class PrintableText
 {
-    private const string HexDigits = "0123456789abcdef";
     private const int EscapeLength = 4;
+
+    // What stands for each byte by itself. Binary values would defeat the prediction of a branch between characters and escapes.
+    private static readonly string[] Forms =
+        [.. Enumerable.Range(0, 256).Select(each => each is >= ' ' and <= '~' ? $"{(char)each}" : $"\\x{each:x2}")];
+
+    private static readonly string PaddedForms = string.Concat(Forms.Select(form => form.PadRight(EscapeLength)));
 
     /// <param name="text">Any text.</param>
     /// <param name="keepsLines">Line ends and tabs stay. Otherwise the result is one line.</param>
@@ -22,20 +27,19 @@ internal static class PrintableText
             return Encoding.UTF8.GetString(bytes);
         var buffer = ArrayPool<char>.Shared.Rent(bytes.Length * EscapeLength);
         var length = 0;
-        for (int consumed; !bytes.IsEmpty; bytes = bytes[consumed..])
+        while (!bytes.IsEmpty)
         {
-            if (bytes[0] is >= (byte)' ' and <= (byte)'~')
+            if (MayBeginKeptRune(bytes, keepsLines) && Rune.DecodeFromUtf8(bytes, out var rune, out var consumed) == OperationStatus.Done
+                && (!Rune.IsControl(rune) || rune.Value is '\n' or '\t' || bytes.StartsWith("\r\n"u8)))
             {
-                consumed = bytes.IndexOfAnyExceptInRange((byte)' ', (byte)'~') is >= 0 and var plain ? plain : bytes.Length;
-                length += Encoding.ASCII.GetChars(bytes[..consumed], buffer.AsSpan(length));
+                length += rune.EncodeToUtf16(buffer.AsSpan(length));
+                bytes = bytes[consumed..];
                 continue;
             }
 
-            var status = Rune.DecodeFromUtf8(bytes, out var rune, out consumed);
-            var isLayout = keepsLines && (rune.Value is '\n' or '\t' || bytes.StartsWith("\r\n"u8));
-            length += status == OperationStatus.Done && (isLayout || !Rune.IsControl(rune))
-                ? rune.EncodeToUtf16(buffer.AsSpan(length))
-                : Escape(bytes[..consumed], buffer.AsSpan(length));
+            PaddedForms.AsSpan(bytes[0] * EscapeLength, EscapeLength).CopyTo(buffer.AsSpan(length));
+            length += Forms[bytes[0]].Length;
+            bytes = bytes[1..];
         }
 
         var text = new string(buffer, 0, length);
@@ -47,14 +51,7 @@ internal static class PrintableText
     public static string Shorten(string text, int lengthMax = 60) =>
         text.Length <= lengthMax ? text : text[..(char.IsLowSurrogate(text[lengthMax]) ? lengthMax - 1 : lengthMax)] + "…";
 
-    private static int Escape(ReadOnlySpan<byte> bytes, Span<char> target)
-    {
-        foreach (var odd in bytes)
-        {
-            (target[0], target[1], target[2], target[3]) = ('\\', 'x', HexDigits[odd >> 4], HexDigits[odd & 0xf]);
-            target = target[EscapeLength..];
-        }
-
-        return bytes.Length * EscapeLength;
-    }
+    /// <summary>Whether the first two bytes have the form 11xxxxxx 10xxxxxx of UTF-8, or the first may be part of a line's layout.</summary>
+    private static bool MayBeginKeptRune(ReadOnlySpan<byte> bytes, bool keepsLines) =>
+        (bytes is [var first, var second, ..] && (((first << 8) | second) & 0xc0c0) == 0xc080) || (keepsLines && bytes[0] < ' ');
 }
