@@ -61,31 +61,33 @@ internal sealed class LockQueue(ILutraClient client, string name)
         // The store would sort the whole range again for each page, so the rest is read in the order of keys. Entries that were created
         // meanwhile are left out, because an earlier one of them could have been missed.
         var newest = upTo == default ? found.Revision : upTo;
-        var rest = await CandidatesAsync(keysOnly).ConfigureAwait(false);
-        if (keysOnly && LackLeases(rest))
-            rest = await CandidatesAsync(withoutValues: false).ConfigureAwait(false);
+        var rest = await RestAsync(keysOnly).ConfigureAwait(false);
         var order = newestFirst ? -1 : 1;
         yield return (NewEntries(rest.OrderBy(each => order * each.CreateRevision.Value)), found.Revision);
 
         ImmutableArray<KeyValue> NewEntries(IEnumerable<KeyValue> keys) =>
             [.. keys.Where(candidate => IsEntry(candidate) && seen.Add(candidate.CreateRevision))];
 
-        async Task<List<KeyValue>> CandidatesAsync(bool withoutValues)
+        // Ordinary data may have names like those of entries, so only the entries are kept.
+        async Task<List<KeyValue>> RestAsync(bool withoutValues)
         {
-            List<KeyValue> candidates = [];
+            var (entries, hasCandidates, hasLeases) = (new List<KeyValue>(), false, false);
             var pager = new RangePager(client) { PinsRevision = false };
             await foreach (var key in pager.KeysAsync(new(Range, KeysOnly: withoutValues), cancellationToken).ConfigureAwait(false))
             {
-                if (key.CreateRevision <= newest && MayBeEntry(key.Key.Span))
-                    candidates.Add(key);
+                if (key.CreateRevision > newest || !MayBeEntry(key.Key.Span))
+                    continue;
+                (hasCandidates, hasLeases) = (true, hasLeases || key.Lease != 0);
+                if (IsEntry(key))
+                    entries.Add(key);
             }
 
-            return candidates;
+            return withoutValues && hasCandidates && !hasLeases ? await RestAsync(withoutValues: false).ConfigureAwait(false) : entries;
         }
     }
 
     // etcd 3.7 omits leases along with the values, and then an entry cannot be told from other data.
-    private bool LackLeases(IReadOnlyList<KeyValue> keys) =>
+    private bool LackLeases(ImmutableArray<KeyValue> keys) =>
         keys.All(static key => key.Lease == 0) && keys.Any(key => MayBeEntry(key.Key.Span));
 
     private static byte[] SuffixOf(long lease) => Encoding.ASCII.GetBytes(lease.ToString("x", CultureInfo.InvariantCulture));

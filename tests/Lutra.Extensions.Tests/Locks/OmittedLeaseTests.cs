@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Lutra.Abstractions.Coordination;
 using Lutra.Extensions.Tests.Support;
 
 namespace Lutra.Extensions.Tests.Locks;
@@ -20,6 +22,36 @@ public sealed class OmittedLeaseTests(RunningStore store)
         await holder.DisposeAsync();
         await using var next = await waiting;
         Assert.True(next.FencingToken > holder.FencingToken);
+    }
+
+    [Fact]
+    public async Task Data_that_is_named_like_entries_does_not_stay_in_memory()
+    {
+        var name = $"locks/{Guid.NewGuid()}";
+        for (var number = 1; number <= 1200; number++)
+            await store.Node.PutAsync($"{name}/{number}", "data");
+        await using var client = new CountsRetainedKeys(store.Node);
+        Assert.Null((await new LockQueue(client, name).FirstAsync(keysOnly: false, default)).Holder);
+        Assert.InRange(client.RetainedPages, 0, 1);
+    }
+
+    /// <summary>Counts the pages of which a key is still reachable when the last one is read, without the first read of the queue.</summary>
+    private sealed class CountsRetainedKeys(ILutraClient inner) : OlderClient(inner)
+    {
+        private readonly List<WeakReference> firstKeys = [];
+
+        public int RetainedPages { get; private set; }
+
+        public override async ValueTask<RangeResult> RangeAsync(
+            RangeOperation range, ReadOptions options = default, CancellationToken cancellationToken = default)
+        {
+            GC.Collect();
+            RetainedPages = firstKeys.Skip(1).Count(key => key.IsAlive);
+            var found = await base.RangeAsync(range, options, cancellationToken);
+            ImmutableArray<KeyValue> copies = [.. found.KeyValues.Select(key => key with { })];
+            firstKeys.Add(new WeakReference(copies[0]));
+            return new RangeResult(found.Revision, copies, found.Count, found.More);
+        }
     }
 
     private sealed class WithoutLeases(ILutraClient inner) : OlderClient(inner)
