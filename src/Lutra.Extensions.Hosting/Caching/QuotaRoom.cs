@@ -78,7 +78,8 @@ internal sealed class QuotaRoom
         {
             throw new LutraException(
                 LutraError.Overloaded,
-                $"The store is too slow to tell whether the cache '{prefix}' has room in its quota. Nothing was changed; try again.");
+                $"The store is too slow to tell whether the cache '{prefix}' has room in its quota. Nothing was changed. "
+                + "Try again, or raise the quota, so that more writes fit between two measurements.");
         }
     }
 
