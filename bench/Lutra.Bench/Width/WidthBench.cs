@@ -76,7 +76,15 @@ internal sealed class WidthBench(string lutra, RealCluster cluster, int keys)
             await CommandAsync($"{command}, on a terminal", command, isOnTerminal: true);
         await CallsAsync("ListAsync", async () => await client.ListAsync("json/").CountAsync());
         await CallsAsync("ViewAsync", async () => await (await client.ViewAsync("json/")).DisposeAsync());
-        await client.DeletePrefixAsync("json/");
+        await CommandAsync("lock --show of a name that has those keys", "lock json --show");
+        var range = Do.GetPrefix("json/").Range;
+        var deleted = await client.DeleteAsync(new DeleteOperation(range));
+        await CallsAsync("WatchAsync over REST of their deletion, with the previous values", async () =>
+        {
+            await using var rest = new LutraClient(client.Options with { Transport = LutraTransport.Rest });
+            await rest.WatchAsync(new WatchOperation(range, deleted.Revision, ReturnPrevious: true))
+                .FirstAsync(batch => !batch.Events.IsEmpty);
+        });
         await CommandAsync("import, with its check and review", "import export.jsonl");
     }
 
@@ -92,6 +100,8 @@ internal sealed class WidthBench(string lutra, RealCluster cluster, int keys)
         new Random(1).NextBytes(bytes);
         await ManyAsync(keys, async number => await client.PutAsync($"binary/{number}", bytes));
         await CommandAsync("get --prefix of binary values", "get --prefix binary/");
+        await ManyAsync(keys, async number => await client.PutExpiringAsync($"leased/{number}", "value", TimeSpan.FromHours(1)));
+        await CommandAsync("export of keys that each have a lease", "export --prefix leased/");
     }
 
     private async Task MeasureLargeValuesAsync()
@@ -99,6 +109,7 @@ internal sealed class WidthBench(string lutra, RealCluster cluster, int keys)
         await ManyAsync(keys, async number => await client.PutAsync($"mixed/a{number}", "small"));
         await ManyAsync(keys / 200, async number => await client.PutAsync($"mixed/b{number}", new string('v', 1 << 20)));
         await CommandAsync("export of values of 1 MiB after small ones", "export --prefix mixed/");
+        await CommandAsync("the same over REST", "export --prefix mixed/ --transport rest");
         await ManyAsync(keys / 80, async number => await client.PutAsync($"slow/{number}", new string('v', 24_000)));
         await using var link = new SlowLink(cluster.Url(0), SlowBytesPerSecond);
         await CommandAsync("export of values of 24 KB at 16 Mbit/s", $"export --prefix slow/ --endpoints {link.Address}");
