@@ -78,6 +78,28 @@ public sealed class ImportCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>,
         Assert.Equal("a=2", await ContentAsync());
     }
 
+    [Theory]
+    [InlineData(1, 3)]
+    [InlineData(6000, 21)]
+    public async Task Small_keys_are_imported_in_few_revisions_unless_they_replace_large_values(int storedBytes, int revisions)
+    {
+        var numbers = Enumerable.Range(0, 2100).ToArray();
+        foreach (var some in numbers.Chunk(100))
+            await Node.Transaction().Then([.. some.Select(number => Do.Put($"k{number}", new string('o', storedBytes)))]).RunAsync();
+        await ImportAsync(0, Lines([.. numbers.Select(number => $"k{number}=new")]), "--overwrite");
+        var imported = await Node.ListAsync("k").Where(key => key.Text() == "new").ToListAsync();
+        Assert.Equal((numbers.Length, revisions), (imported.Count, imported.DistinctBy(key => key.ModRevision).Count()));
+    }
+
+    [Fact]
+    public async Task A_server_that_takes_only_small_requests_gets_small_batches()
+    {
+        await served.DisposeAsync();
+        served = await ServedNode.StartAsync(options => options with { RequestSizeBytesMax = 8 * 1024 });
+        Assert.Equal("1200 keys.", await ImportAsync(0, Lines([.. Enumerable.Range(0, 1200).Select(number => $"k{number}=v")])));
+        Assert.Equal(1200, await Node.ListAsync("k").CountAsync());
+    }
+
     [Fact]
     public async Task Ids_may_differ_in_case_and_each_application_may_have_its_own_key()
     {

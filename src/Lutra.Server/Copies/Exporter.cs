@@ -8,8 +8,6 @@ namespace Lutra.Server.Copies;
 /// <param name="findTtlSeconds">The time that was granted to a lease, which does not change as it runs; null if it has ended.</param>
 internal sealed class Exporter(Func<long, CancellationToken, Task<long?>> findTtlSeconds)
 {
-    private const int LeasesAtOnce = 32;
-
     public Exporter(ILutraClient store)
         : this((lease, cancellationToken) => FindTtlSecondsAsync(store, lease, cancellationToken))
     {
@@ -24,7 +22,7 @@ internal sealed class Exporter(Func<long, CancellationToken, Task<long?>> findTt
     {
         KeyValue[] keys = [.. page.Where(key => !KeyClassifier.IsOfLock(key))];
         var seconds = new Dictionary<long, long?> { [0] = 0 };
-        foreach (var leases in keys.Select(key => key.Lease).Except([0]).Chunk(LeasesAtOnce))
+        foreach (var leases in keys.Select(key => key.Lease).Except([0]).Chunk(LeaseCalls.AtOnce))
         {
             foreach (var (lease, found) in leases.Zip(await Task.WhenAll(leases.Select(lease => findTtlSeconds(lease, cancellationToken)))))
                 seconds[lease] = found;

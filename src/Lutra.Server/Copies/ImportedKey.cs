@@ -8,8 +8,6 @@ namespace Lutra.Server.Copies;
 /// <param name="Ttl">Its time to live in seconds; 0: it does not expire.</param>
 internal sealed record ImportedKey(byte[] Key, long Revision, byte[]? Value = null, long Ttl = 0)
 {
-    private const int LeasesAtOnce = 32;
-
     public static ImportedKey Of(ImportLine line, long revision) =>
         new(line.Put.Key.ToArray(), revision, line.Put.Value.ToArray(), line.TtlSeconds ?? 0);
 
@@ -19,7 +17,7 @@ internal sealed record ImportedKey(byte[] Key, long Revision, byte[]? Value = nu
         ILutraClient store, IReadOnlyList<ImportedKey> keys, CancellationToken cancellationToken)
     {
         List<Operation> writes = [];
-        foreach (var some in keys.Chunk(LeasesAtOnce))
+        foreach (var some in keys.Chunk(LeaseCalls.AtOnce))
             writes.AddRange(await Task.WhenAll(some.Select(key => key.PrepareAsync(store, cancellationToken))));
         try
         {

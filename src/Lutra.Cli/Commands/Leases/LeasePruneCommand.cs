@@ -4,6 +4,7 @@ using Lutra.Abstractions;
 using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
+using Lutra.Server.Copies;
 
 namespace Lutra.Cli.Commands.Leases;
 
@@ -13,7 +14,6 @@ namespace Lutra.Cli.Commands.Leases;
 /// </summary>
 internal sealed class LeasePruneCommand : ClientCommand
 {
-    private const int Concurrency = 64;
     private const int ProgressLinesFrom = 1000;
 
     private readonly DurationOption idle = new("--idle", "Keep leases that were granted or renewed within this time [default: 10m]");
@@ -41,8 +41,7 @@ internal sealed class LeasePruneCommand : ClientCommand
         async Task<int> PruneAllAsync(Action<double> report)
         {
             var (gate, done) = (new Lock(), 0);
-            var options = new ParallelOptions { MaxDegreeOfParallelism = Concurrency, CancellationToken = cancellationToken };
-            await Parallel.ForEachAsync(leases, options, async (lease, stop) =>
+            await Parallel.ForEachAsync(leases, LeaseCalls.Parallel(cancellationToken), async (lease, stop) =>
             {
                 await PruneAsync(lease, stop);
                 lock (gate)

@@ -12,7 +12,8 @@ internal sealed class ImportPass(ILutraClient client, string source, bool overwr
     public const string LeasedNote = "Keys with a lease keep their owner's value";
 
     private const int UndecidedMax = 100_000;
-    private const int BatchKeysMax = 100;
+    private const int SmallBatchKeys = 100;
+    private const int LargeBatchKeys = 1000;
     private const int BatchBytesMax = 512 * 1024;
     private const int AttemptsMax = 10;
 
@@ -24,6 +25,9 @@ internal sealed class ImportPass(ILutraClient client, string source, bool overwr
     // The keys that differ, unless a later line has their stored value.
     private readonly HashSet<string> undecided = new(StringComparer.Ordinal);
     private long batchBytes;
+
+    // A large batch saves round trips. It follows only one that met neither large stored values nor another writer.
+    private int batchKeysMax = SmallBatchKeys;
 
     private enum Outcome
     {
@@ -64,7 +68,7 @@ internal sealed class ImportPass(ILutraClient client, string source, bool overwr
 
                 // A transaction cannot put a key twice. It has each key in a compare too.
                 var (name, size) = (Convert.ToHexString(line.Put.Key.Span), (2 * line.Put.Key.Length) + line.Put.Value.Length);
-                if (batch.ContainsKey(name) || batch.Count == BatchKeysMax || batchBytes + size > BatchBytesMax)
+                if (batch.ContainsKey(name) || batch.Count == batchKeysMax || batchBytes + size > BatchBytesMax)
                 {
                     await FlushAsync(cancellationToken);
                     next = line.Line;
@@ -100,21 +104,48 @@ internal sealed class ImportPass(ILutraClient client, string source, bool overwr
     private async Task FlushAsync(CancellationToken cancellationToken)
     {
         ImportLine[] lines = [.. batch.Values];
-        for (var attempts = 1; !await TryFlushAsync(lines, cancellationToken); attempts++)
+        batchKeysMax = LargeBatchKeys;
+        if (!await TryFlushWholeAsync(lines, cancellationToken))
         {
-            if (attempts == AttemptsMax)
-                throw new LutraException(LutraError.Overloaded, "Others keep changing the keys that are being imported.");
+            batchKeysMax = SmallBatchKeys;
+            foreach (var some in lines.Chunk(SmallBatchKeys))
+                await FlushSmallAsync(some, cancellationToken);
         }
 
         batch.Clear();
         batchBytes = 0;
     }
 
+    private async Task<bool> TryFlushWholeAsync(ImportLine[] lines, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await TryFlushAsync(lines, cancellationToken);
+        }
+        catch (LutraException refused) when (refused.Error == LutraError.TooLarge && lines.Length > SmallBatchKeys)
+        {
+            return false; // The server has lower limits than the default.
+        }
+    }
+
+    private async Task FlushSmallAsync(ImportLine[] lines, CancellationToken cancellationToken)
+    {
+        for (var attempts = 1; !await TryFlushAsync(lines, cancellationToken); attempts++)
+        {
+            if (attempts == AttemptsMax)
+                throw new LutraException(LutraError.Overloaded, "Others keep changing the keys that are being imported.");
+        }
+    }
+
     /// <returns>False if somebody has changed one of the keys since it was read.</returns>
     private async Task<bool> TryFlushAsync(ImportLine[] lines, CancellationToken cancellationToken)
     {
-        var keys = lines.Select(line => line.Put.Key);
-        var stored = await new RevertWriter(client, dropsEndedLeases: false).ReadAsync(keys, keysOnly: false, cancellationToken);
+        var reader = new RevertWriter(client, dropsEndedLeases: false);
+        var reads = lines.Select(line => line.Put.Key).Chunk(SmallBatchKeys)
+            .Select(keys => reader.ReadBatchAsync(keys, Revision.None, keysOnly: false, cancellationToken));
+        KeyValue?[] stored = [.. (await Task.WhenAll(reads)).SelectMany(found => found)];
+        if (stored.Sum(old => (long)(old?.Value.Length ?? 0)) > BatchBytesMax)
+            batchKeysMax = SmallBatchKeys;
         var steps = lines.Zip(stored, (line, old) => (Line: line, Old: old, Outcome: OutcomeOf(line, old))).ToList();
         ImportedKey[] writes =
         [

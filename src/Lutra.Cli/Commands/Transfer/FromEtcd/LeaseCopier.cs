@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
+using Lutra.Server.Copies;
 
 namespace Lutra.Cli.Commands.Transfer.FromEtcd;
 
 /// <summary>Copies etcd's leases with their ids. Keeps them alive during the copy, because their holders still talk to etcd.</summary>
 internal sealed class LeaseCopier(ILutraClient source, ILutraClient target, TimeProvider time) : IAsyncDisposable
 {
-    private const int AtOnce = 16;
     private const int TriesMax = 10;
 
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(500);
@@ -26,7 +26,7 @@ internal sealed class LeaseCopier(ILutraClient source, ILutraClient target, Time
         if (!all)
             return;
         var leases = await source.LeasesAsync(cancellationToken);
-        await Parallel.ForEachAsync(leases, Several(cancellationToken), async (lease, ending) => await CopyAsync(lease, ending));
+        await Parallel.ForEachAsync(leases, LeaseCalls.Parallel(cancellationToken), async (lease, ending) => await CopyAsync(lease, ending));
     }
 
     /// <summary>Copies a lease unless it was copied before. Returns false if it no longer exists in etcd.</summary>
@@ -63,8 +63,6 @@ internal sealed class LeaseCopier(ILutraClient source, ILutraClient target, Time
         await keeping.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         stop.Dispose();
     }
-
-    private static ParallelOptions Several(CancellationToken cancellationToken) => new() { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken };
 
     private async Task GrantAsync(long lease, long seconds, CancellationToken cancellationToken)
     {
@@ -107,7 +105,8 @@ internal sealed class LeaseCopier(ILutraClient source, ILutraClient target, Time
         while (true)
         {
             var now = time.GetUtcNow();
-            await Parallel.ForEachAsync(due.Where(each => each.Value <= now).Select(each => each.Key), Several(cancellationToken), async (lease, ending) =>
+            var leases = due.Where(each => each.Value <= now).Select(each => each.Key);
+            await Parallel.ForEachAsync(leases, LeaseCalls.Parallel(cancellationToken), async (lease, ending) =>
             {
                 try
                 {

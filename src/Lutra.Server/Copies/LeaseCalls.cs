@@ -1,0 +1,10 @@
+namespace Lutra.Server.Copies;
+
+/// <summary>Each lease needs a request of its own. Work on many of them makes these calls in parallel, to share round trips.</summary>
+internal static class LeaseCalls
+{
+    public const int AtOnce = 256;
+
+    public static ParallelOptions Parallel(CancellationToken cancellationToken) =>
+        new() { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken };
+}
