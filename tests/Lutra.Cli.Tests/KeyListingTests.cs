@@ -129,7 +129,7 @@ public sealed class KeyListingTests
     public async Task A_huge_page_over_REST_is_cut_short_and_not_read_again()
     {
         await using var served = await ServedNode.StartAsync();
-        string[] values = [.. Enumerable.Repeat("small", 16), .. Enumerable.Repeat(Incompressible.Text(1_000_000), 20)];
+        string[] values = [.. Enumerable.Repeat("small", 21), .. Enumerable.Repeat(Incompressible.Text(1_000_000), 20)];
         foreach (var (number, value) in values.Index())
             await served.Node.PutAsync($"{number:00}", value);
         await using var client = new LutraClient(
@@ -137,7 +137,7 @@ public sealed class KeyListingTests
 
         var pages = await new RangePager(client).PagesAsync(new RangeOperation(KeyRange.All), default).ToListAsync();
         Assert.Equal(values, pages.SelectMany(page => page.KeyValues).Select(key => key.Text()));
-        Assert.Equal([16, 8, 2], pages.Take(3).Select(page => page.KeyValues.Length));
+        Assert.Equal([16, 13], pages.Take(2).Select(page => page.KeyValues.Length));
         Assert.Equal(values.Length, (await client.RangeAsync(new RangeOperation(KeyRange.All))).KeyValues.Length);
     }
 
