@@ -51,7 +51,8 @@ internal sealed class HeapTrimmer : IDisposable
     /// <summary>A number that keeps changing while the node works.</summary>
     public Func<long>? Activity { get; init; }
 
-    public static HeapTrimmer Start(long limitBytes, Func<long>? activity = null)
+    /// <param name="release">Frees memory that the collector does not manage, before each collection.</param>
+    public static HeapTrimmer Start(long limitBytes, Func<long>? activity = null, Action? release = null)
     {
         NativeHeap.Configure();
 
@@ -61,8 +62,9 @@ internal sealed class HeapTrimmer : IDisposable
         var trimmer = new HeapTrimmer(
             limitBytes - Math.Max(limitBytes / 16, HeadroomBytesMin),
             static () => new HeapUse(ResidentMemory.Bytes, GC.GetTotalAllocatedBytes()),
-            static () =>
+            () =>
             {
+                release?.Invoke();
                 NativeHeap.Trim();
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
             })

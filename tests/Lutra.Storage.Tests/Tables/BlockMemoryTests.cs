@@ -50,9 +50,19 @@ public sealed class BlockMemoryTests
         for (var sizeBytes = 16 << 10; sizeBytes < 400 << 10; sizeBytes += 1 << 10)
         {
             memory.Return(memory.TryRent(sizeBytes)!);
-            Assert.InRange(memory.UnusedBytes, 0, 16 << 20);
+            Assert.InRange(memory.UnusedBytes, 0, 17 << 20);
         }
 
+        memory.FreeUnused();
+    }
+
+    [Fact]
+    public void The_memory_of_many_evicted_blocks_is_kept_beside_a_block_of_a_new_size()
+    {
+        var memory = new BlockMemory(capacityBytes: 1 << 30);
+        Enumerable.Range(0, 64).Select(_ => memory.TryRent(1 << 20)!).ToList().ForEach(memory.Return);
+        memory.Return(memory.TryRent(1 << 10)!);
+        Assert.Equal((64 << 20) + (1 << 10), memory.UnusedBytes);
         memory.FreeUnused();
     }
 

@@ -70,7 +70,9 @@ internal static class NodeProcess
             log.Said(note);
         foreach (var warning in options.Warnings)
             log.Write(new NodeEvent(NodeEventLevel.Warning, warning));
-        using var heap = HeapTrimmer.Start(node.Options.MemoryLimitBytes, () => node.Lifecycle.Running?.Activity ?? 0);
+        using var heap = HeapTrimmer.Start(
+            node.Options.MemoryLimitBytes, () => node.Lifecycle.Running?.Activity ?? 0,
+            release: () => node.Lifecycle.Running?.BlockCache?.FreeUnused());
         node.Clients.Allocating = () => heap.CheckIfDue(GC.GetTotalAllocatedBytes());
         using var ended = new CancellationTokenSource();
 

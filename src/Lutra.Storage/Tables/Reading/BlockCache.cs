@@ -159,6 +159,16 @@ internal sealed class BlockCache(long capacityBytes)
         }
     }
 
+    /// <summary>Gives back to the system the memory of evicted blocks, which is otherwise kept for the next ones.</summary>
+    public void FreeUnused()
+    {
+        lock (changing)
+        {
+            ReturnEvicted();
+            memory.FreeUnused();
+        }
+    }
+
     private ref NativeBuffer? BucketOf((ulong Table, long Offset) key)
     {
         var hash = BitOperations.Crc32C((uint)key.Table, (ulong)key.Offset);

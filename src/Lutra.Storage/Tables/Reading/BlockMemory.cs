@@ -7,15 +7,20 @@ namespace Lutra.Storage.Tables.Reading;
 /// A bounded amount of memory for blocks. The memory of one block goes to the next one of about the same size. The system's allocator
 /// would keep it for the thread that had allocated it, and take as much again for others. Not thread-safe.
 /// </summary>
+/// <remarks>
+/// Sizes follow those of the values, so one may never occur again. Used and unused memory together therefore stay near the peak of the
+/// used memory.
+/// </remarks>
 internal sealed unsafe class BlockMemory(long capacityBytes)
 {
-    // The sizes of blocks follow those of the values, so memory that is kept for one size may never be needed again.
-    private const int UnusedBytesMax = 16 * 1024 * 1024;
-
     private const int GranuleBytes = 1024;
+    private const int SlackBytes = 16 * 1024 * 1024;
 
     private readonly Dictionary<int, Stack<nint>> unused = [];
     private long usedBytes;
+
+    // Of the used memory, since the unused was last freed.
+    private long peakBytes;
 
     public long UsedBytes => Volatile.Read(ref usedBytes);
 
@@ -37,11 +42,12 @@ internal sealed unsafe class BlockMemory(long capacityBytes)
         }
         else
         {
-            if (usedBytes + UnusedBytes + reserved > capacityBytes)
+            if (usedBytes + UnusedBytes + reserved > Math.Min(capacityBytes, peakBytes + SlackBytes))
                 FreeUnused();
             address = (nint)NativeMemory.Alloc((nuint)reserved);
         }
         usedBytes += reserved;
+        peakBytes = Math.Max(peakBytes, usedBytes);
         return new NativeBuffer(address, sizeBytes);
     }
 
@@ -54,8 +60,6 @@ internal sealed unsafe class BlockMemory(long capacityBytes)
         same.Push(buffer.TakeBack());
         usedBytes -= reserved;
         UnusedBytes += reserved;
-        if (UnusedBytes > UnusedBytesMax)
-            FreeUnused();
     }
 
     /// <summary>Gives back to the system what no block uses.</summary>
@@ -67,7 +71,7 @@ internal sealed unsafe class BlockMemory(long capacityBytes)
                 NativeMemory.Free((void*)address);
         }
         unused.Clear();
-        UnusedBytes = 0;
+        (UnusedBytes, peakBytes) = (0, usedBytes);
     }
 
     /// <summary>Lets tests fail if a reader uses a block after the end of its view.</summary>
