@@ -79,16 +79,18 @@ public sealed class ImportCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>,
     }
 
     [Theory]
-    [InlineData(1, 3)]
-    [InlineData(6000, 21)]
-    public async Task Small_keys_are_imported_in_few_revisions_unless_they_replace_large_values(int storedBytes, int revisions)
+    [InlineData("other", 0, 3)]
+    [InlineData("k500", 0, 12)]
+    [InlineData("other", 3600, 21)]
+    public async Task Only_new_keys_that_do_not_expire_are_imported_in_large_batches(string stored, int ttl, int revisions)
     {
-        var numbers = Enumerable.Range(0, 2100).ToArray();
-        foreach (var some in numbers.Chunk(100))
-            await Node.Transaction().Then([.. some.Select(number => Do.Put($"k{number}", new string('o', storedBytes)))]).RunAsync();
-        await ImportAsync(0, Lines([.. numbers.Select(number => $"k{number}=new")]), "--overwrite");
+        const int Keys = 2100;
+        await Node.PutAsync(stored, "old");
+        var lines = Enumerable.Range(0, Keys).Select(number => $$"""{"key":"k{{number}}","value":"new","ttl":{{ttl}}}""");
+        await ImportAsync(0, string.Join('\n', lines), "--overwrite");
         var imported = await Node.ListAsync("k").Where(key => key.Text() == "new").ToListAsync();
-        Assert.Equal((numbers.Length, revisions), (imported.Count, imported.DistinctBy(key => key.ModRevision).Count()));
+        Assert.Equal((Keys, revisions), (imported.Count, imported.DistinctBy(key => key.ModRevision).Count()));
+        Assert.Equal(ttl > 0 ? Keys : 0, (await Node.LeasesAsync()).Length);
     }
 
     [Fact]

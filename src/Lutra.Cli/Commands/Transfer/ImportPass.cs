@@ -26,8 +26,9 @@ internal sealed class ImportPass(ILutraClient client, string source, bool overwr
     private readonly HashSet<string> undecided = new(StringComparer.Ordinal);
     private long batchBytes;
 
-    // A large batch saves round trips. It follows only one that met neither large stored values nor another writer.
-    private int batchKeysMax = SmallBatchKeys;
+    // A large batch saves round trips, but is only for new keys that do not expire. Stored values may be large or busy, and a lease could
+    // end while the batch is being sent.
+    private bool expectsNewKeys;
 
     private enum Outcome
     {
@@ -68,7 +69,8 @@ internal sealed class ImportPass(ILutraClient client, string source, bool overwr
 
                 // A transaction cannot put a key twice. It has each key in a compare too.
                 var (name, size) = (Convert.ToHexString(line.Put.Key.Span), (2 * line.Put.Key.Length) + line.Put.Value.Length);
-                if (batch.ContainsKey(name) || batch.Count == batchKeysMax || batchBytes + size > BatchBytesMax)
+                var keysMax = expectsNewKeys ? LargeBatchKeys : SmallBatchKeys;
+                if (batch.ContainsKey(name) || batch.Count == keysMax || batchBytes + size > BatchBytesMax)
                 {
                     await FlushAsync(cancellationToken);
                     next = line.Line;
@@ -104,10 +106,8 @@ internal sealed class ImportPass(ILutraClient client, string source, bool overwr
     private async Task FlushAsync(CancellationToken cancellationToken)
     {
         ImportLine[] lines = [.. batch.Values];
-        batchKeysMax = LargeBatchKeys;
-        if (!await TryFlushWholeAsync(lines, cancellationToken))
+        if (lines.Length <= SmallBatchKeys || !await TryFlushLargeAsync(lines, cancellationToken))
         {
-            batchKeysMax = SmallBatchKeys;
             foreach (var some in lines.Chunk(SmallBatchKeys))
                 await FlushSmallAsync(some, cancellationToken);
         }
@@ -116,13 +116,13 @@ internal sealed class ImportPass(ILutraClient client, string source, bool overwr
         batchBytes = 0;
     }
 
-    private async Task<bool> TryFlushWholeAsync(ImportLine[] lines, CancellationToken cancellationToken)
+    private async Task<bool> TryFlushLargeAsync(ImportLine[] lines, CancellationToken cancellationToken)
     {
         try
         {
-            return await TryFlushAsync(lines, cancellationToken);
+            return !lines.Any(line => line.TtlSeconds > 0) && await TryFlushAsync(lines, cancellationToken);
         }
-        catch (LutraException refused) when (refused.Error == LutraError.TooLarge && lines.Length > SmallBatchKeys)
+        catch (LutraException refused) when (refused.Error == LutraError.TooLarge)
         {
             return false; // The server has lower limits than the default.
         }
@@ -137,15 +137,16 @@ internal sealed class ImportPass(ILutraClient client, string source, bool overwr
         }
     }
 
-    /// <returns>False if somebody has changed one of the keys since it was read.</returns>
+    /// <returns>False if somebody has changed one of the keys since it was read, or if a key of a large batch exists.</returns>
     private async Task<bool> TryFlushAsync(ImportLine[] lines, CancellationToken cancellationToken)
     {
-        var reader = new RevertWriter(client, dropsEndedLeases: false);
+        var (reader, isLarge) = (new RevertWriter(client, dropsEndedLeases: false), lines.Length > SmallBatchKeys);
         var reads = lines.Select(line => line.Put.Key).Chunk(SmallBatchKeys)
-            .Select(keys => reader.ReadBatchAsync(keys, Revision.None, keysOnly: false, cancellationToken));
+            .Select(keys => reader.ReadBatchAsync(keys, Revision.None, keysOnly: isLarge, cancellationToken));
         KeyValue?[] stored = [.. (await Task.WhenAll(reads)).SelectMany(found => found)];
-        if (stored.Sum(old => (long)(old?.Value.Length ?? 0)) > BatchBytesMax)
-            batchKeysMax = SmallBatchKeys;
+        expectsNewKeys = stored.All(old => old is null);
+        if (isLarge && !expectsNewKeys)
+            return false;
         var steps = lines.Zip(stored, (line, old) => (Line: line, Old: old, Outcome: OutcomeOf(line, old))).ToList();
         ImportedKey[] writes =
         [
