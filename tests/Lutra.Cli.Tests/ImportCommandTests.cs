@@ -1,6 +1,10 @@
+using System.Reflection;
+using System.Text;
+using Lutra.Cli.Commands.Transfer;
 using Lutra.Cli.Tests.BadInput;
 using Lutra.Cli.Tests.Revisions;
 using Lutra.Cli.Tests.Secrets;
+using Lutra.Server.Copies;
 
 namespace Lutra.Cli.Tests;
 
@@ -91,6 +95,19 @@ public sealed class ImportCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>,
         var imported = await Node.ListAsync("k").Where(key => key.Text() == "new").ToListAsync();
         Assert.Equal((Keys, revisions), (imported.Count, imported.DistinctBy(key => key.ModRevision).Count()));
         Assert.Equal(ttl > 0 ? Keys : 0, (await Node.LeasesAsync()).Length);
+    }
+
+    [Fact]
+    public async Task A_key_that_somebody_creates_during_a_large_batch_keeps_its_value()
+    {
+        var store = DispatchProxy.Create<ILutraClient, RacedStore>();
+        ((RacedStore)store).Node = Node;
+        using var input = new MemoryStream(Encoding.UTF8.GetBytes(Lines([.. Enumerable.Range(0, 1100).Select(number => $"k{number}=new")])));
+        var pass = new ImportPass(store, "file", overwrites: false, review: null);
+        await pass.RunAsync(new ImportReader(input), first: 1, moved: () => { }, TestContext.Current.CancellationToken);
+        Assert.Equal("theirs", (await Node.GetAsync("k500"))!.Text());
+        Assert.Equal((1099, 1099), (pass.Created, await Node.ListAsync("k").CountAsync(key => key.Text() == "new")));
+        Assert.Contains("k500", pass.Differing.Sentence("Kept"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -189,5 +206,22 @@ public sealed class ImportCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>,
         var run = await CommandRun.OfAsync(["import", file, .. flags, "--endpoints", served.Address, "--timeout", "60"]);
         Assert.True(exit == run.Exit, run.ToString());
         return run.Errors.Trim();
+    }
+
+    /// <summary>Creates k500 between the reads of a large batch and its write, which is a nested transaction.</summary>
+    public class RacedStore : DispatchProxy
+    {
+        public LutraNode Node { get; set; } = null!;
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
+            args is [TransactionOperation { Then: [TransactionOperation, ..] } large, WriteOptions options, CancellationToken cancellationToken]
+                ? new ValueTask<TransactionResult>(RaceAsync(large, options, cancellationToken))
+                : targetMethod!.Invoke(Node, BindingFlags.DoNotWrapExceptions, null, args, null);
+
+        private async Task<TransactionResult> RaceAsync(TransactionOperation large, WriteOptions options, CancellationToken cancellationToken)
+        {
+            await Node.PutAsync("k500", "theirs", cancellationToken: cancellationToken);
+            return await Node.TransactAsync(large, options, cancellationToken);
+        }
     }
 }
