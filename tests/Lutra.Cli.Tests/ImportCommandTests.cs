@@ -102,7 +102,8 @@ public sealed class ImportCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>,
     {
         var store = DispatchProxy.Create<ILutraClient, RacedStore>();
         ((RacedStore)store).Node = Node;
-        using var input = new MemoryStream(Encoding.UTF8.GetBytes(Lines([.. Enumerable.Range(0, 1100).Select(number => $"k{number}=new")])));
+        using var input = new MemoryStream(
+            Encoding.UTF8.GetBytes(Lines([.. Enumerable.Range(0, 1100).Select(number => $"k{number}=new")])));
         var pass = new ImportPass(store, "file", overwrites: false, review: null);
         await pass.RunAsync(new ImportReader(input), first: 1, moved: () => { }, TestContext.Current.CancellationToken);
         Assert.Equal("theirs", (await Node.GetAsync("k500"))!.Text());
@@ -214,11 +215,12 @@ public sealed class ImportCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>,
         public LutraNode Node { get; set; } = null!;
 
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
-            args is [TransactionOperation { Then: [TransactionOperation, ..] } large, WriteOptions options, CancellationToken cancellationToken]
-                ? new ValueTask<TransactionResult>(RaceAsync(large, options, cancellationToken))
+            args is [TransactionOperation { Then: [TransactionOperation, ..] } large, WriteOptions options, CancellationToken stop]
+                ? new ValueTask<TransactionResult>(RaceAsync(large, options, stop))
                 : targetMethod!.Invoke(Node, BindingFlags.DoNotWrapExceptions, null, args, null);
 
-        private async Task<TransactionResult> RaceAsync(TransactionOperation large, WriteOptions options, CancellationToken cancellationToken)
+        private async Task<TransactionResult> RaceAsync(
+            TransactionOperation large, WriteOptions options, CancellationToken cancellationToken)
         {
             await Node.PutAsync("k500", "theirs", cancellationToken: cancellationToken);
             return await Node.TransactAsync(large, options, cancellationToken);

@@ -53,7 +53,8 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         catch (LutraException late) when (IsTimeout(late))
         {
             var exit = ErrorOutput.Report(late);
-            ErrorOutput.Hint("The node may be sending other snapshots, and its memory limit may allow only one at a time. To wait, raise --timeout.");
+            ErrorOutput.Hint(
+                "The node may be sending other snapshots, and its memory limit may allow only one at a time. To wait, raise --timeout.");
             return exit;
         }
     }
