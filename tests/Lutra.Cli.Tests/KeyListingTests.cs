@@ -83,6 +83,17 @@ public sealed class KeyListingTests
         Assert.Equal($"key     revision  value\na       2         {value}\n日本語  2         1\n", output.ToString());
     }
 
+    [Theory]
+    [InlineData(true, "a\\x09é\t\\xff\\x0a\t2\r\nb\t\t2\r\n")]
+    [InlineData(false, "a\\x09é\r\nb\r\n")]
+    public async Task Plain_output_has_one_line_for_each_key(bool withValues, string expected)
+    {
+        using var output = new StringWriter { NewLine = "\r\n" };
+        KeyValue[] keys = [KeyOf("a\té", "") with { Value = new byte[] { 0xff, 0x0a } }, KeyOf("b", "")];
+        await new KeyListing(ListingForm.Plain, withValues, output).PrintAsync(keys.ToAsyncEnumerable());
+        Assert.Equal(expected, output.ToString());
+    }
+
     [Fact]
     public void Printable_text_is_copied_once()
     {
@@ -110,6 +121,9 @@ public sealed class KeyListingTests
         }
 
         Assert.Equal(expected.ToString(), PrintableText.Of(bytes, keepsLines));
+        var line = new ArrayBufferWriter<byte>();
+        PrintableText.Write(bytes, line);
+        Assert.Equal(Encoding.UTF8.GetBytes(PrintableText.Of(bytes)), line.WrittenSpan);
     });
 
     [Theory]

@@ -100,6 +100,9 @@ internal sealed class WidthBench(string lutra, RealCluster cluster, int keys)
         new Random(1).NextBytes(bytes);
         await ManyAsync(keys, async number => await client.PutAsync($"binary/{number}", bytes));
         await CommandAsync("get --prefix of binary values", "get --prefix binary/");
+        var lines = string.Concat(Enumerable.Repeat("name: otter é\n", 70));
+        await ManyAsync(keys, async number => await client.PutAsync($"lines/{number}", lines));
+        await CommandAsync("get --prefix of values with many lines", "get --prefix lines/");
         await ManyAsync(keys, async number => await client.PutExpiringAsync($"leased/{number}", "value", TimeSpan.FromHours(1)));
         await CommandAsync("export of keys that each have a lease", "export --prefix leased/");
     }

@@ -14,6 +14,8 @@ internal static class StandardStreams
     // A longer text takes several system calls.
     private const int BufferLength = 16 * 1024;
 
+    private static TextWriter? redirectedOut;
+
     /// <summary>Standard output for bytes.</summary>
     public static Stream Output { get; } =
         Console.IsOutputRedirected && !OperatingSystem.IsWindows() ? new StandardStream(OutputDescriptor) : Console.OpenStandardOutput();
@@ -36,8 +38,19 @@ internal static class StandardStreams
 
         (RawOut, RawError) = (Console.Out, Console.Error);
         Console.SetError(new PrintableWriter(RawError));
-        if (!Console.IsOutputRedirected)
+        if (Console.IsOutputRedirected)
+            redirectedOut = RawOut;
+        else
             Console.SetOut(new PrintableWriter(RawOut));
+    }
+
+    /// <summary>Writes text that is UTF-8 already. Redirected standard output takes it without a conversion.</summary>
+    public static void WriteUtf8(this TextWriter writer, ReadOnlySpan<byte> text)
+    {
+        if (writer == redirectedOut)
+            Output.Write(text);
+        else
+            writer.Write(Encoding.UTF8.GetString(text));
     }
 
     /// <summary>Standard error. A message that cannot be written must not end the process.</summary>

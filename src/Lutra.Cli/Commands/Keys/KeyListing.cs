@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using Lutra.Abstractions;
+using Lutra.Abstractions.Values;
 using Lutra.Cli.Output;
 using Lutra.Extensions.Hosting.Secrets;
 using Lutra.Protocol.Json;
@@ -31,7 +32,7 @@ internal sealed class KeyListing(ListingForm form, bool withValues, TextWriter o
 
     private static readonly string[] Columns = ["key", "value", "revision"];
 
-    private readonly ArrayBufferWriter<byte> jsonBuffer = new();
+    private readonly ArrayBufferWriter<byte> buffer = new();
 
     // The first block decides.
     private int[] widths = [];
@@ -81,29 +82,45 @@ internal sealed class KeyListing(ListingForm form, bool withValues, TextWriter o
 
     private void Print(List<KeyValue> block, bool isLast)
     {
+        buffer.ResetWrittenCount();
         if (form == ListingForm.Json)
             PrintJson(block, isLast);
-        else if (!withValues)
-            PrintLines(block.ConvertAll(each => ResultWriter.Text(each.Key.Span)));
-        else if (form == ListingForm.Plain)
-            PrintLines(block.ConvertAll(each => string.Join('\t', RowOf(each))));
+        else if (form == ListingForm.Plain || !withValues)
+            PrintPlain(block);
         else
             PrintTable(block.ConvertAll(RowOf), isLast);
         hasBegun = true;
     }
 
+    private void PrintPlain(List<KeyValue> block)
+    {
+        foreach (var found in block)
+        {
+            PrintableText.Write(found.Key.Span, buffer);
+            if (withValues)
+            {
+                buffer.Write("\t"u8);
+                PrintableText.Write(found.Value.Span, buffer);
+                Encoding.UTF8.GetBytes($"\t{found.ModRevision}", buffer);
+            }
+
+            Encoding.UTF8.GetBytes(output.NewLine, buffer);
+        }
+
+        output.WriteUtf8(buffer.WrittenSpan);
+    }
+
     // All blocks form one array, which stays open if the listing fails.
     private void PrintJson(List<KeyValue> block, bool isLast)
     {
-        jsonBuffer.ResetWrittenCount();
-        using (var json = new Utf8JsonWriter(jsonBuffer, ResultWriter.JsonOptions))
+        using (var json = new Utf8JsonWriter(buffer, ResultWriter.JsonOptions))
         {
             json.WriteStartArray();
             block.ForEach(each => Write(json, each));
         }
 
         output.Write(hasBegun ? ',' : '[');
-        output.Write(Encoding.UTF8.GetString(jsonBuffer.WrittenSpan[1..]));
+        output.WriteUtf8(buffer.WrittenSpan[1..]);
         if (isLast)
             output.WriteLine(ResultWriter.JsonOptions.Indented && block.Count > 0 ? $"{output.NewLine}]" : "]");
     }
