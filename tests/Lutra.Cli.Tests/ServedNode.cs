@@ -34,11 +34,14 @@ internal sealed class ServedNode : IAsyncDisposable
     }
 
     /// <summary>How often a gRPC method, such as Range, has been called. Needs a store without users.</summary>
-    public async Task<int> CountCallsAsync(string method)
+    public Task<int> CountCallsAsync(string method) => MetricAsync("grpc_server_started_total", $"grpc_method=\"{method}\"");
+
+    /// <summary>The first series of a metric that has the label. Needs a store without users.</summary>
+    public async Task<int> MetricAsync(string name, string label)
     {
         using var http = new HttpClient();
         var metrics = await http.GetStringAsync(new Uri($"http://{Address}/metrics"));
-        return int.Parse(Regex.Match(metrics, $@"grpc_server_started_total\{{.*grpc_method=""{method}"".*\}} (\d+)").Groups[1].Value);
+        return int.Parse(Regex.Match(metrics, $@"{name}\{{.*{label}.*\}} (\d+)").Groups[1].Value);
     }
 
     public async ValueTask DisposeAsync()

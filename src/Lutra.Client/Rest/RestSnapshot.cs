@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Net;
 using System.Runtime.CompilerServices;
+using Lutra.Protocol.Http;
 
 namespace Lutra.Client.Rest;
 
@@ -23,6 +24,9 @@ internal sealed class RestSnapshot(HttpClient http, string baseAddress, string n
         var target = isLocal ? "/snapshot?consistency=local" : "/snapshot";
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(baseAddress + target));
         request.Options.Set(RestEndpoint.IsLocal, isLocal);
+
+        // The caller tries again anyway, and a refusal tells it more than a timeout.
+        request.Headers.Add(LutraHeaders.NoWait, "true");
         using var response = await NextAsync(
             () => http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, silence.Token), cancellationToken)
             .ConfigureAwait(false);

@@ -5,15 +5,25 @@ namespace Lutra.Client.Retry;
 /// <summary>
 /// A snapshot from the first server that starts one. It cannot continue at another server, whose snapshot would have another revision.
 /// </summary>
-internal sealed class SnapshotDownload(CallLoop calls, ClientLifetime life)
+internal sealed class SnapshotDownload(CallLoop calls, ClientLifetime life, TimeProvider time)
 {
+    // A node aborts a download whose reader pauses for this long while another one waits. It cannot say so within the broken response.
+    private static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(5);
+
+    private TimeSpan longestPause;
+
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> StreamAsync(ReadOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, life.Ended);
         var pieces = await calls.RunAsync(CallSafety.Read, (endpoint, stop) => BeginAsync(endpoint, options, stop, either.Token), cancellationToken).ConfigureAwait(false);
         await using var piecesScope = pieces.ConfigureAwait(false);
         do
+        {
+            var pausedAt = time.GetTimestamp();
             yield return pieces.Current;
+            if (time.GetElapsedTime(pausedAt) is var pause && pause > longestPause)
+                longestPause = pause;
+        }
         while (await NextAsync(pieces, cancellationToken).ConfigureAwait(false));
     }
 
@@ -26,6 +36,14 @@ internal sealed class SnapshotDownload(CallLoop calls, ClientLifetime life)
         catch (Exception broken) when (life.Caused(broken, cancellationToken))
         {
             throw ClientLifetime.Stopped(broken);
+        }
+        catch (LutraException lost) when (lost.Error == LutraError.Unavailable && longestPause >= StalledAfter)
+        {
+            throw new LutraException(
+                lost.Error,
+                $"{lost.Message} Its reader had paused for {(int)longestPause.TotalSeconds} seconds. "
+                + $"After a pause of {StalledAfter.TotalSeconds} seconds, a node ends a download if another one is waiting.",
+                lost);
         }
     }
 

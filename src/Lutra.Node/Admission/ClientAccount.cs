@@ -95,8 +95,24 @@ internal sealed class ClientAccount : IWatchMemory, IDisposable
         Accounts.Work.ReserveAsync(work, sizeBytes, Timeout.InfiniteTimeSpan, cancellationToken);
 
     /// <summary>A snapshot keeps the memtable of its revision in memory until its client has read all of it.</summary>
-    public ValueTask<Reservation> ReserveSnapshotAsync(CancellationToken cancellationToken) =>
-        Accounts.Snapshots.ReserveAsync(snapshots, Accounts.Limits.SnapshotBytes, Timeout.InfiniteTimeSpan, cancellationToken);
+    /// <param name="waits">False: wait only as long as it takes to abort a stalled snapshot.</param>
+    /// <exception cref="LutraException">Overloaded: other snapshots hold the memory.</exception>
+    public async ValueTask<Reservation> ReserveSnapshotAsync(bool waits, CancellationToken cancellationToken)
+    {
+        var timeout = waits ? Timeout.InfiniteTimeSpan : 2 * ReservationPool.CheckInterval;
+        try
+        {
+            return await Accounts.Snapshots.ReserveAsync(snapshots, Accounts.Limits.SnapshotBytes, timeout, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            throw new LutraException(
+                LutraError.Overloaded,
+                "This node is already sending as many snapshots as its memory limit allows. "
+                + "Try again when one has finished, or wait for that with a longer timeout.");
+        }
+    }
 
     /// <summary>Waits as long as the caller does. Returns null for a small response. A call holds one such reservation at a time.</summary>
     public async ValueTask<Reservation?> ReserveResponseAsync(long sizeBytes, CancellationToken cancellationToken) =>

@@ -37,4 +37,7 @@ internal static class LutraHeaders
 
     /// <summary>Request header of REST, the same as <c>require_leader</c>. Older nodes ignore it, but refuse the parameter.</summary>
     internal const string RequireLeader = "Lutra-Require-Leader";
+
+    /// <summary>Request header of REST: a snapshot is refused, and not queued, while others use the node's memory for snapshots.</summary>
+    internal const string NoWait = "Lutra-No-Wait";
 }

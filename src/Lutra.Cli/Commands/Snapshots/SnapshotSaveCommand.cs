@@ -50,17 +50,7 @@ internal sealed class SnapshotSaveCommand : ClientCommand
             ErrorOutput.Write($"{fault.Message}. No snapshot was saved.");
             return ExitCode.Error;
         }
-        catch (LutraException late) when (IsTimeout(late))
-        {
-            var exit = ErrorOutput.Report(late);
-            ErrorOutput.Hint(
-                "The node may be sending other snapshots, and its memory limit may allow only one at a time. To wait, raise --timeout.");
-            return exit;
-        }
     }
-
-    private static bool IsTimeout(Exception? failure) =>
-        failure is OperationCanceledException || (failure is not null && IsTimeout(failure.InnerException));
 
     // A pipe or a device cannot be read back, so the reader has to verify the snapshot.
     private static async Task<ExitCode> SaveToStreamAsync(IAsyncEnumerable<ReadOnlyMemory<byte>> pieces, string path)

@@ -22,7 +22,7 @@ internal static class SnapshotStream
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation, call.Api.Stopping);
         try
         {
-            using var memory = await call.Client.ReserveSnapshotAsync(stop.Token);
+            using var memory = await call.Client.ReserveSnapshotAsync(waits: true, stop.Token);
 
             // Local state, as in etcd: a snapshot must be possible without a majority.
             await foreach (var piece in call.Node.EtcdSnapshotAsync(new ReadOptions(Consistency.Local), stop.Token))

@@ -4,6 +4,7 @@ using Lutra.Keyspace.Snapshots;
 using Lutra.Protocol.Http;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Rest.Replies;
+using Lutra.Server.Rest.Requests;
 
 namespace Lutra.Server.Rest.Snapshots;
 
@@ -17,8 +18,9 @@ internal static class SnapshotRoutes
     private static async Task SendAsync(RestCall call)
     {
         var consistency = call.ParseQuery(["consistency"]).Consistency();
+        var waits = !QueryParameters.ParseFlag(call.Http.Request.Headers[LutraHeaders.NoWait], "header", LutraHeaders.NoWait);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted, call.Api.Stopping);
-        using var memory = await call.Client.ReserveSnapshotAsync(either.Token);
+        using var memory = await call.Client.ReserveSnapshotAsync(waits, either.Token);
         await using var pieces = call.Node.SnapshotAsync(consistency, either.Token).GetAsyncEnumerator(either.Token);
 
         // Read the first piece before the answer starts, so that a refusal still gets its own status.
