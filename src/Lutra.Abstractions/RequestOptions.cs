@@ -16,6 +16,9 @@ public readonly record struct ReadOptions(Consistency Consistency = Consistency.
 {
     /// <summary>The caller asks for fewer keys after <see cref="LutraError.TooLarge"/>, so a client may refuse a huge page.</summary>
     internal bool CanShrink { get; init; }
+
+    /// <summary>A server refuses a snapshot with <see cref="LutraError.Overloaded"/> instead of waiting for others to end.</summary>
+    internal bool NoWait { get; init; }
 }
 
 /// <summary>

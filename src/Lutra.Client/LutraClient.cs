@@ -155,7 +155,7 @@ public sealed class LutraClient : ILutraClient, IRemoteClient, IMeasuredStore, I
 
     /// <inheritdoc/>
     public IAsyncEnumerable<ReadOnlyMemory<byte>> SnapshotAsync(ReadOptions options = default, CancellationToken cancellationToken = default) =>
-        new SnapshotDownload(calls, life, this.options.Time).StreamAsync(options, cancellationToken);
+        new SnapshotDownload(calls, life).StreamAsync(options, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<NodeStatus> StatusAsync(CancellationToken cancellationToken = default) =>

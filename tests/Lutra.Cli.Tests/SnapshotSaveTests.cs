@@ -12,7 +12,7 @@ public sealed class SnapshotSaveTests : IDisposable
     public void Dispose() => folder.Delete(recursive: true);
 
     [Fact]
-    public async Task A_snapshot_is_tried_again_until_the_other_one_has_ended()
+    public async Task A_snapshot_waits_until_the_other_one_has_ended()
     {
         await using var served = await StartSmallAsync();
         using var other = served.Node.Clients.Open("127.0.0.1:1");

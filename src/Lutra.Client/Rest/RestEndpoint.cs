@@ -153,7 +153,7 @@ internal sealed class RestEndpoint(HttpClient http, Uri endpoint) : ILutraClient
         new RestWatch(http, baseAddress, name).FollowAsync(watch, cancellationToken);
 
     public IAsyncEnumerable<ReadOnlyMemory<byte>> SnapshotAsync(ReadOptions options = default, CancellationToken cancellationToken = default) =>
-        new RestSnapshot(http, baseAddress, name, StatusAsync).StreamAsync(options, cancellationToken);
+        new RestSnapshot(http, baseAddress, name, StatusAsync, TimeProvider.System).StreamAsync(options, cancellationToken);
 
     public async ValueTask<NodeStatus> StatusAsync(CancellationToken cancellationToken = default)
     {

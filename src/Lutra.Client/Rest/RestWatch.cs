@@ -20,28 +20,25 @@ internal sealed class RestWatch(HttpClient http, string baseAddress, string name
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(3 * ProgressSeconds);
     private static readonly UriCreationOptions AsWritten = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
-    private readonly StreamedResponse answer = new(name, Silence);
-
     public async IAsyncEnumerable<WatchBatch> FollowAsync(WatchOperation watch, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        silence.CancelAfter(Silence);
+        using var answer = new StreamedResponse(name, Silence, TimeProvider.System, cancellationToken);
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(baseAddress + TargetOf(watch), AsWritten));
         request.Headers.Add(LutraHeaders.RequireLeader, "true");
-        using var response = await answer.NextAsync(() => http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, silence.Token), cancellationToken).ConfigureAwait(false);
+        using var response = await answer.NextAsync(stop => http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, stop))
+            .ConfigureAwait(false);
         if (response.StatusCode != HttpStatusCode.OK)
         {
-            var body = await answer.NextAsync(() => response.Content.ReadAsByteArrayAsync(silence.Token), cancellationToken).ConfigureAwait(false);
+            var body = await answer.NextAsync(response.Content.ReadAsByteArrayAsync).ConfigureAwait(false);
             throw ProblemReader.ToException(response.StatusCode, ProblemReader.Read(body), isWrite: false, name);
         }
 
         var stream = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
         await using var streamScope = stream.ConfigureAwait(false);
-        var events = new EventReader(PipeReader.Create(stream), HttpConnections.ResponseBytesMax, () => silence.CancelAfter(Silence));
+        var events = new EventReader(PipeReader.Create(stream), HttpConnections.ResponseBytesMax, answer.NoteProgress);
         while (true)
         {
-            silence.CancelAfter(Silence);
-            if (await answer.NextAsync(() => events.ReadAsync(silence.Token).AsTask(), cancellationToken).ConfigureAwait(false) is not { } message)
+            if (await answer.NextAsync(stop => events.ReadAsync(stop).AsTask()).ConfigureAwait(false) is not { } message)
                 throw new LutraException(LutraError.Unavailable, $"{name} closed the watch.");
             if (message.Name == WatchMessages.Error)
                 throw ProblemReader.ToException(HttpStatusCode.ServiceUnavailable, ProblemReader.Read(message.Data), isWrite: false, name);

@@ -1,28 +1,59 @@
 namespace Lutra.Client.Rest;
 
-/// <summary>Waits for the parts of a streamed response and converts connection failures.</summary>
-/// <param name="name">The server's address, for messages.</param>
-/// <param name="silence">The longest time between two parts.</param>
-/// <param name="consequence">A sentence to append to the error when the connection breaks.</param>
-internal sealed class StreamedResponse(string name, TimeSpan silence, string consequence = "")
+/// <summary>
+/// Waits for the parts of one streamed response and converts connection failures. The time that the caller spends between two parts does
+/// not count as silence of the server.
+/// </summary>
+internal sealed class StreamedResponse : IDisposable
 {
-    /// <param name="call">Reads the next part. It must be cancelled after the longest silence.</param>
-    /// <param name="cancellationToken">The caller's token, to tell its cancellation from a silent server.</param>
-    public async Task<T> NextAsync<T>(Func<Task<T>> call, CancellationToken cancellationToken)
+    private readonly string name;
+    private readonly TimeSpan silence;
+    private readonly CancellationTokenSource stop;
+    private readonly CancellationToken caller;
+    private readonly CancellationTokenRegistration link;
+
+    /// <param name="name">The server's address, for messages.</param>
+    /// <param name="silence">The longest wait for a part.</param>
+    public StreamedResponse(string name, TimeSpan silence, TimeProvider time, CancellationToken cancellationToken)
+    {
+        (this.name, this.silence, caller) = (name, silence, cancellationToken);
+        stop = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
+        link = caller.Register(stop.Cancel);
+    }
+
+    /// <summary>A sentence to append to the error when the response ends early.</summary>
+    public string Consequence { get; init; } = "";
+
+    /// <summary>Begins the wait again, because some bytes of a long part have arrived.</summary>
+    public void NoteProgress() => stop.CancelAfter(silence);
+
+    /// <param name="read">Reads the next part.</param>
+    public async Task<T> NextAsync<T>(Func<CancellationToken, Task<T>> read)
     {
         try
         {
-            return await call().ConfigureAwait(false);
+            stop.CancelAfter(silence);
+            return await read(stop.Token).ConfigureAwait(false);
         }
-        catch (OperationCanceledException silent) when (!cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException silent) when (!caller.IsCancellationRequested)
         {
             throw new LutraException(LutraError.Unavailable,
-                $"The stream from {name} timed out after {silence.TotalSeconds} seconds without data.", silent);
+                $"The stream from {name} timed out after {silence.TotalSeconds} seconds without data.{Consequence}", silent);
         }
         catch (Exception broken) when (broken is HttpRequestException or IOException)
         {
-            throw new LutraException(
-                LutraError.Unavailable, $"The connection to {name} was lost: {broken.GetBaseException().Message.TrimEnd('.')}.{consequence}", broken);
+            throw new LutraException(LutraError.Unavailable,
+                $"The connection to {name} was lost: {broken.GetBaseException().Message.TrimEnd('.')}.{Consequence}", broken);
         }
+        finally
+        {
+            stop.CancelAfter(Timeout.InfiniteTimeSpan);
+        }
+    }
+
+    public void Dispose()
+    {
+        link.Dispose();
+        stop.Dispose();
     }
 }

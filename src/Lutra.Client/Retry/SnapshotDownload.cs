@@ -5,26 +5,48 @@ namespace Lutra.Client.Retry;
 /// <summary>
 /// A snapshot from the first server that starts one. It cannot continue at another server, whose snapshot would have another revision.
 /// </summary>
-internal sealed class SnapshotDownload(CallLoop calls, ClientLifetime life, TimeProvider time)
+internal sealed class SnapshotDownload(CallLoop calls, ClientLifetime life)
 {
-    // A node aborts a download whose reader pauses for this long while another one waits. It cannot say so within the broken response.
-    private static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(5);
-
-    private TimeSpan longestPause;
-
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> StreamAsync(ReadOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, life.Ended);
-        var pieces = await calls.RunAsync(CallSafety.Read, (endpoint, stop) => BeginAsync(endpoint, options, stop, either.Token), cancellationToken).ConfigureAwait(false);
+        var pieces = await BeginAnywhereAsync(options, either.Token, cancellationToken).ConfigureAwait(false);
         await using var piecesScope = pieces.ConfigureAwait(false);
         do
-        {
-            var pausedAt = time.GetTimestamp();
             yield return pieces.Current;
-            if (time.GetElapsedTime(pausedAt) is var pause && pause > longestPause)
-                longestPause = pause;
-        }
         while (await NextAsync(pieces, cancellationToken).ConfigureAwait(false));
+    }
+
+    // A server that is sending other snapshots refuses the first attempt, so that an idle one is found at once and a timeout can name
+    // its cause. Later attempts wait in the server's queue; otherwise the clients that do would always come first.
+    private async ValueTask<IAsyncEnumerator<ReadOnlyMemory<byte>>> BeginAnywhereAsync(
+        ReadOptions options, CancellationToken whole, CancellationToken cancellationToken)
+    {
+        HashSet<ILutraClient> busy = [];
+        string? refusal = null;
+        try
+        {
+            return await calls.RunAsync(CallSafety.Read, AttemptAsync, cancellationToken, nameof(StreamAsync)).ConfigureAwait(false);
+        }
+        catch (LutraException late)
+            when (late.Error == LutraError.Unavailable && refusal is not null && !late.Message.Contains(refusal, StringComparison.Ordinal))
+        {
+            throw new LutraException(late.Error, $"{late.Message} An earlier attempt was refused: {refusal}", late);
+        }
+
+        async ValueTask<IAsyncEnumerator<ReadOnlyMemory<byte>>> AttemptAsync(ILutraClient endpoint, CancellationToken stop)
+        {
+            try
+            {
+                return await BeginAsync(endpoint, options with { NoWait = !busy.Contains(endpoint) }, stop, whole).ConfigureAwait(false);
+            }
+            catch (LutraException refused) when (refused.Error == LutraError.Overloaded)
+            {
+                busy.Add(endpoint);
+                refusal = refused.Message;
+                throw;
+            }
+        }
     }
 
     private async ValueTask<bool> NextAsync(IAsyncEnumerator<ReadOnlyMemory<byte>> pieces, CancellationToken cancellationToken)
@@ -36,14 +58,6 @@ internal sealed class SnapshotDownload(CallLoop calls, ClientLifetime life, Time
         catch (Exception broken) when (life.Caused(broken, cancellationToken))
         {
             throw ClientLifetime.Stopped(broken);
-        }
-        catch (LutraException lost) when (lost.Error == LutraError.Unavailable && longestPause >= StalledAfter)
-        {
-            throw new LutraException(
-                lost.Error,
-                $"{lost.Message} Its reader had paused for {(int)longestPause.TotalSeconds} seconds. "
-                + $"After a pause of {StalledAfter.TotalSeconds} seconds, a node ends a download if another one is waiting.",
-                lost);
         }
     }
 

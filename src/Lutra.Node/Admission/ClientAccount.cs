@@ -95,11 +95,10 @@ internal sealed class ClientAccount : IWatchMemory, IDisposable
         Accounts.Work.ReserveAsync(work, sizeBytes, Timeout.InfiniteTimeSpan, cancellationToken);
 
     /// <summary>A snapshot keeps the memtable of its revision in memory until its client has read all of it.</summary>
-    /// <param name="waits">False: wait only as long as it takes to abort a stalled snapshot.</param>
-    /// <exception cref="LutraException">Overloaded: other snapshots hold the memory.</exception>
+    /// <exception cref="LutraException">Overloaded: other snapshots hold the memory, and the caller does not wait.</exception>
     public async ValueTask<Reservation> ReserveSnapshotAsync(bool waits, CancellationToken cancellationToken)
     {
-        var timeout = waits ? Timeout.InfiniteTimeSpan : 2 * ReservationPool.CheckInterval;
+        var timeout = waits ? Timeout.InfiniteTimeSpan : TimeSpan.Zero;
         try
         {
             return await Accounts.Snapshots.ReserveAsync(snapshots, Accounts.Limits.SnapshotBytes, timeout, cancellationToken)
@@ -109,7 +108,7 @@ internal sealed class ClientAccount : IWatchMemory, IDisposable
         {
             throw new LutraException(
                 LutraError.Overloaded,
-                "This node is already sending as many snapshots as its memory limit allows. "
+                "The node is already sending as many snapshots as its memory limit allows. "
                 + "Try again when one has finished, or wait for that with a longer timeout.");
         }
     }

@@ -32,6 +32,7 @@ internal sealed class ReservationPool(long capacityBytes, TimeProvider time, int
 
     // The timeout while only calls of the same connection wait. Behind a proxy, those calls belong to other clients.
     private static readonly TimeSpan OwnTransferTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly Lock gate = new();
     private readonly FairQueue<ClientAccount, Waiter> waiting = new();
@@ -40,9 +41,6 @@ internal sealed class ReservationPool(long capacityBytes, TimeProvider time, int
     private long expressBytes;
     private bool isNewestNext;
     private ITimer? checking;
-
-    /// <summary>How often stalled transfers are aborted while a call waits.</summary>
-    public static TimeSpan CheckInterval { get; } = TimeSpan.FromMilliseconds(250);
 
     public long CapacityBytes => capacityBytes;
 
