@@ -33,7 +33,10 @@ public sealed class SnapshotDownloadTests
             waited.Clear();
             var options = new LutraClientOptions
             {
-                Endpoints = Endpoints.ParseList(endpoints), Time = time, Timeout = TimeSpan.FromSeconds(seconds), Random = new Random(1),
+                Endpoints = Endpoints.ParseList(endpoints),
+                Time = time,
+                Timeout = TimeSpan.FromSeconds(seconds),
+                Random = new Random(1),
             };
             await using var client = new LutraClient(options, server);
             var download = client.SnapshotAsync().CountAsync().AsTask();
