@@ -39,7 +39,8 @@ public sealed class SnapshotDownloadTests
                 Random = new Random(1),
             };
             await using var client = new LutraClient(options, server);
-            var download = client.SnapshotAsync().CountAsync().AsTask();
+            await using var pieces = client.SnapshotAsync().GetAsyncEnumerator();
+            var download = pieces.MoveNextAsync().AsTask();
             await time.DriveAsync(download);
             var failure = await Assert.ThrowsAsync<LutraException>(() => download);
             Assert.Matches(@"timed out.*Other snapshots\.$", failure.Message);
