@@ -3,7 +3,7 @@
 name: lutra
 
 x-node: &node
-  image: lutra:0.11.0
+  image: lutra:0.12.0
   # An image of this name on Docker Hub would be somebody else's.
   pull_policy: never
   read_only: true

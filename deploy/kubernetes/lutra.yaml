@@ -96,7 +96,7 @@ spec:
             matchLabels: { app.kubernetes.io/name: lutra }
       containers:
         - name: lutra
-          image: lutra:0.11.0
+          image: lutra:0.12.0
           imagePullPolicy: IfNotPresent
           args:
             - serve
