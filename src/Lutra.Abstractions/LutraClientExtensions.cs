@@ -1,9 +1,10 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Lutra;
 
 /// <summary>The everyday calls with text keys and values (UTF-8).</summary>
-public static partial class LutraClientExtensions
+public static class LutraClientExtensions
 {
     /// <inheritdoc cref="ILutraClient.PutAsync"/>
     public static ValueTask<PutResult> PutAsync(
@@ -15,14 +16,6 @@ public static partial class LutraClientExtensions
     public static ValueTask<PutResult> PutAsync(
         this ILutraClient client, string key, string value, WriteOptions options = default, CancellationToken cancellationToken = default) =>
         client.PutAsync(new PutOperation(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value)), options, cancellationToken);
-
-    /// <inheritdoc cref="ILutraClient.PutExpiringAsync"/>
-#if NET9_0_OR_GREATER
-    [System.ComponentModel.EditorBrowsable(System.ComponentModel.EditorBrowsableState.Never)] // PutAsync takes a time to live there.
-#endif
-    public static ValueTask<PutResult> PutExpiringAsync(
-        this ILutraClient client, string key, string value, TimeSpan timeToLive, WriteOptions options = default, CancellationToken cancellationToken = default) =>
-        client.PutExpiringAsync(new PutOperation(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value)), timeToLive, options, cancellationToken);
 
     /// <summary>The newest version of a key, or null if it does not exist.</summary>
     /// <inheritdoc cref="ILutraClient.RangeAsync" path="/exception"/>
@@ -59,4 +52,43 @@ public static partial class LutraClientExtensions
     public static ValueTask<GrantLeaseResult> GrantLeaseAsync(
         this ILutraClient client, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
         client.GrantLeaseAsync((long)Math.Ceiling(timeToLive.TotalSeconds), lease: 0, cancellationToken);
+
+    /// <inheritdoc cref="GetAsync(ILutraClient, string, ReadOptions, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    public static ValueTask<KeyValue?> GetAsync(this ILutraClient client, string key, CancellationToken cancellationToken) =>
+        client.GetAsync(key, default(ReadOptions), cancellationToken);
+
+    /// <inheritdoc cref="GetAsync(ILutraClient, string, ReadOptions, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    public static ValueTask<KeyValue?> GetAsync(this ILutraClient client, ReadOnlyMemory<byte> key, CancellationToken cancellationToken) =>
+        client.GetAsync(key, default(ReadOptions), cancellationToken);
+
+    /// <inheritdoc cref="PutAsync(ILutraClient, string, string, WriteOptions, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    public static ValueTask<PutResult> PutAsync(this ILutraClient client, string key, string value, CancellationToken cancellationToken) =>
+        client.PutAsync(Do.Put(key, value), default, cancellationToken);
+
+    /// <inheritdoc cref="PutAsync(ILutraClient, string, string, WriteOptions, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    public static ValueTask<PutResult> PutAsync(
+        this ILutraClient client, string key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken) =>
+        client.PutAsync(Do.Put(key, value), default, cancellationToken);
+
+    /// <inheritdoc cref="ILutraClient.PutExpiringAsync"/>
+    [OverloadResolutionPriority(-1)]
+    public static ValueTask<PutResult> PutAsync(
+        this ILutraClient client, string key, string value, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
+        client.PutExpiringAsync(Do.Put(key, value), timeToLive, default, cancellationToken);
+
+    /// <inheritdoc cref="ILutraClient.PutExpiringAsync"/>
+    [OverloadResolutionPriority(-1)]
+    public static ValueTask<PutResult> PutAsync(
+        this ILutraClient client, string key, ReadOnlyMemory<byte> value, TimeSpan timeToLive,
+        CancellationToken cancellationToken = default) =>
+        client.PutExpiringAsync(Do.Put(key, value), timeToLive, default, cancellationToken);
+
+    /// <inheritdoc cref="DeleteAsync(ILutraClient, string, WriteOptions, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    public static ValueTask<bool> DeleteAsync(this ILutraClient client, string key, CancellationToken cancellationToken) =>
+        client.DeleteAsync(key, default(WriteOptions), cancellationToken);
 }

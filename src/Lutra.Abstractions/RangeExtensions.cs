@@ -6,7 +6,7 @@ using Lutra.Abstractions.Watches;
 namespace Lutra;
 
 /// <summary>Reads and watches many keys.</summary>
-public static partial class RangeExtensions
+public static class RangeExtensions
 {
     /// <summary>Enumerates all keys with a prefix in key order, at one revision, reading them page by page.</summary>
     /// <exception cref="LutraException">The store is unavailable, denies the read, or compacts that revision meanwhile.</exception>
@@ -39,4 +39,9 @@ public static partial class RangeExtensions
         await foreach (var batch in new ListAndWatch(client, range).RunAsync(cancellationToken).ConfigureAwait(false))
             yield return batch;
     }
+
+    /// <inheritdoc cref="ListAsync(ILutraClient, string, ReadOptions, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    public static IAsyncEnumerable<KeyValue> ListAsync(this ILutraClient client, string prefix, CancellationToken cancellationToken) =>
+        client.ListAsync(prefix, default(ReadOptions), cancellationToken);
 }

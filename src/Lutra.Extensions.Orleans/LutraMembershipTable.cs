@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text.Json;
 
@@ -10,9 +9,7 @@ namespace Lutra.Extensions.Orleans;
 /// change is one transaction. Signs of life have keys of their own, so that they never conflict with a change of the silo.
 /// </summary>
 /// <param name="shutdown">Null for Orleans' clients.</param>
-/// <remarks>The package is compiled against an Orleans without the cancellable methods. A later one binds only to virtual ones.</remarks>
-[SuppressMessage("Performance", "CA1852", Justification = "It needs virtual methods.")]
-internal class LutraMembershipTable(ILutraClient store, string prefix, string clusterId, SiloShutdown? shutdown) : IMembershipTable
+internal sealed class LutraMembershipTable(ILutraClient store, string prefix, string clusterId, SiloShutdown? shutdown) : IMembershipTable
 {
     private const string Silos = "silos/";
     private const string Alive = "alive/";
@@ -24,7 +21,7 @@ internal class LutraMembershipTable(ILutraClient store, string prefix, string cl
 
     private string VersionKey => $"{table}version";
 
-    public virtual async Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken)
+    public async Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         patience.CancelAfter(StartPatience);
@@ -45,10 +42,10 @@ internal class LutraMembershipTable(ILutraClient store, string prefix, string cl
         }
     }
 
-    public virtual async Task DeleteMembershipTableEntriesAsync(string clusterId, CancellationToken cancellationToken) =>
+    public async Task DeleteMembershipTableEntriesAsync(string clusterId, CancellationToken cancellationToken) =>
         await store.DeleteAsync(Do.DeletePrefix($"{prefix}{clusterId}/"), cancellationToken: cancellationToken).ConfigureAwait(false);
 
-    public virtual async Task CleanupDefunctSiloEntriesAsync(DateTimeOffset beforeDate, CancellationToken cancellationToken)
+    public async Task CleanupDefunctSiloEntriesAsync(DateTimeOffset beforeDate, CancellationToken cancellationToken)
     {
         foreach (var (silo, etag) in (await ReadAllAsync(cancellationToken).ConfigureAwait(false)).Members)
         {
@@ -61,7 +58,7 @@ internal class LutraMembershipTable(ILutraClient store, string prefix, string cl
         }
     }
 
-    public virtual async Task<MembershipTableData> ReadRowAsync(SiloAddress key, CancellationToken cancellationToken)
+    public async Task<MembershipTableData> ReadRowAsync(SiloAddress key, CancellationToken cancellationToken)
     {
         var name = key.ToParsableString();
         var read = await store.Transaction().Then(Do.Get(VersionKey), Do.Get(table + Silos + name), Do.Get(table + Alive + name))
@@ -70,17 +67,17 @@ internal class LutraMembershipTable(ILutraClient store, string prefix, string cl
     }
 
     // Orleans ignores the fallback and its successor, because their versions are older than the one it has. So it never passes them on.
-    public virtual Task<MembershipTableData> ReadAllAsync(CancellationToken cancellationToken) =>
+    public Task<MembershipTableData> ReadAllAsync(CancellationToken cancellationToken) =>
         shutdown?.RunAsync(ReadTableAsync, ToData([]), cancellationToken) ?? ReadTableAsync(cancellationToken);
 
-    public virtual Task<bool> InsertRowAsync(MembershipEntry entry, TableVersion tableVersion, CancellationToken cancellationToken) =>
+    public Task<bool> InsertRowAsync(MembershipEntry entry, TableVersion tableVersion, CancellationToken cancellationToken) =>
         WriteAsync(entry, When.Missing(table + Silos + entry.SiloAddress.ToParsableString()), tableVersion, cancellationToken);
 
-    public virtual Task<bool> UpdateRowAsync(
+    public Task<bool> UpdateRowAsync(
         MembershipEntry entry, string etag, TableVersion tableVersion, CancellationToken cancellationToken) =>
         WriteAsync(entry, Unchanged(Silos + entry.SiloAddress.ToParsableString(), etag), tableVersion, cancellationToken);
 
-    public virtual async Task UpdateIAmAliveAsync(MembershipEntry entry, CancellationToken cancellationToken)
+    public async Task UpdateIAmAliveAsync(MembershipEntry entry, CancellationToken cancellationToken)
     {
         var name = entry.SiloAddress.ToParsableString();
         await store.Transaction().If(When.Exists(table + Silos + name))
@@ -88,7 +85,7 @@ internal class LutraMembershipTable(ILutraClient store, string prefix, string cl
             .RunAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
     }
 
-    // The members without a token are for older callers.
+    // The interface still requires its members without a token.
     public Task InitializeMembershipTable(bool tryInitTableVersion) => InitializeMembershipTableAsync(tryInitTableVersion, CancellationToken.None);
 
     public Task DeleteMembershipTableEntries(string clusterId) => DeleteMembershipTableEntriesAsync(clusterId, CancellationToken.None);

@@ -51,7 +51,7 @@ public sealed class ImportCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>,
     {
         await Node.PutAsync("plain", "old");
         await Node.PutAsync("same", "new");
-        var session = await Node.PutExpiringAsync("session", "old", TimeSpan.FromHours(1));
+        var session = await Node.PutAsync("session", "old", TimeSpan.FromHours(1));
 
         var said = await ImportAsync(exit, Lines("plain=new", "same=new", "session=new", "deleted=new"), options);
 
@@ -142,7 +142,7 @@ public sealed class ImportCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>,
         await source.Node.PutAsync(new PutOperation("released"u8.ToArray(), "1"u8.ToArray(), lease));
         Assert.Equal(0, (await CommandRun.OfAsync(copy)).Exit);
         await source.Node.DeleteAsync("released");
-        await Node.PutExpiringAsync("held", "own", TimeSpan.FromHours(1));
+        await Node.PutAsync("held", "own", TimeSpan.FromHours(1));
 
         Assert.Equal((0, "held=own"), ((await CommandRun.OfAsync(copy)).Exit, await ContentAsync()));
         await source.Node.PutAsync("held", "theirs");
@@ -162,8 +162,8 @@ public sealed class ImportCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>,
     {
         await using var source = await BackedUpNode.StartAsync();
         await using var held = await source.Node.Locks.AcquireAsync("deploy");
-        await source.Node.PutExpiringAsync("session", "ann", TimeSpan.FromHours(1));
-        await source.Node.PutExpiringAsync("job.cooldown", "web1:4711", TimeSpan.FromHours(1));
+        await source.Node.PutAsync("session", "ann", TimeSpan.FromHours(1));
+        await source.Node.PutAsync("job.cooldown", "web1:4711", TimeSpan.FromHours(1));
         await source.Node.PutAsync("seen/3f2a9c1b0d4e5", "");
         await source.CompactAsync();
         Assert.Equal(0, (await CommandRun.OfAsync(["backup", "export", source.Backup, file])).Exit);

@@ -61,7 +61,7 @@ internal sealed class GrowthBench(RealCluster cluster, int measuredNode, ILutraC
     private async Task MeasureAllAsync()
     {
         var writing = Stopwatch.StartNew();
-        await PutExpiringAsync(client, LongTtl);
+        await PutAsync(client, LongTtl);
         writing.Stop();
         var filled = (await client.StatusAsync()).Revision;
         await MeasureAsync("page backwards through the keys", keys, PageBackwardsAsync);
@@ -81,11 +81,11 @@ internal sealed class GrowthBench(RealCluster cluster, int measuredNode, ILutraC
 
         // The first lease must not expire before the last is granted and the merges have ended.
         var ttl = (1.5 * writing.Elapsed) + TimeSpan.FromSeconds(10);
-        await PutExpiringAsync(client, ttl);
+        await PutAsync(client, ttl);
         await MeasureAsync("let a lease for each key expire, with ids from idempotency keys", keysLeft: 0, WaitForExpiryAsync);
 
         await using var plain = new LutraClient(new LutraClientOptions { Endpoints = [.. cluster.Urls], AddIdempotencyKeys = false });
-        await PutExpiringAsync(plain, ttl);
+        await PutAsync(plain, ttl);
         await MeasureAsync("the same with ids that the server draws", keysLeft: 0, WaitForExpiryAsync);
         await MeasureWatchesAsync(keys / KeysPerWatch);
     }
@@ -113,9 +113,9 @@ internal sealed class GrowthBench(RealCluster cluster, int measuredNode, ILutraC
         });
     }
 
-    private Task PutExpiringAsync(ILutraClient writer, TimeSpan ttl) => Parallel.ForAsync(
+    private Task PutAsync(ILutraClient writer, TimeSpan ttl) => Parallel.ForAsync(
         0, keys, new ParallelOptions { MaxDegreeOfParallelism = Callers },
-        async (key, token) => await writer.PutExpiringAsync(Prefix + key, "x", TimeSpan.FromSeconds((long)ttl.TotalSeconds), token));
+        async (key, token) => await writer.PutAsync(Prefix + key, "x", TimeSpan.FromSeconds((long)ttl.TotalSeconds), token));
 
     private async Task PageBackwardsAsync()
     {

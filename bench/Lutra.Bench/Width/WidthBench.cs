@@ -103,7 +103,7 @@ internal sealed class WidthBench(string lutra, RealCluster cluster, int keys)
         var lines = string.Concat(Enumerable.Repeat("name: otter é\n", 70));
         await ManyAsync(keys, async number => await client.PutAsync($"lines/{number}", lines));
         await CommandAsync("get --prefix of values with many lines", "get --prefix lines/");
-        await ManyAsync(keys, async number => await client.PutExpiringAsync($"leased/{number}", "value", TimeSpan.FromHours(1)));
+        await ManyAsync(keys, async number => await client.PutAsync($"leased/{number}", "value", TimeSpan.FromHours(1)));
         await CommandAsync("export of keys that each have a lease", "export --prefix leased/");
     }
 

@@ -1,7 +1,9 @@
+using System.Runtime.CompilerServices;
+
 namespace Lutra;
 
 /// <summary>Locks, elections and leases for programs that share a store.</summary>
-public static partial class CoordinationExtensions
+public static class CoordinationExtensions
 {
     extension(ILutraClient client)
     {
@@ -16,4 +18,16 @@ public static partial class CoordinationExtensions
         public ValueTask<HeldLease> HoldLeaseAsync(HoldOptions? options = null, CancellationToken cancellationToken = default) =>
             HeldLease.GrantAsync(client, options, cancellationToken);
     }
+
+    /// <inheritdoc cref="HeldLease.GrantAsync"/>
+    [OverloadResolutionPriority(-1)]
+    public static ValueTask<HeldLease> HoldLeaseAsync(this ILutraClient client, CancellationToken cancellationToken) =>
+        HeldLease.GrantAsync(client, null, cancellationToken);
+
+    /// <param name="timeToLive">How long the lease outlives this process.</param>
+    /// <inheritdoc cref="HeldLease.GrantAsync"/>
+    [OverloadResolutionPriority(-1)]
+    public static ValueTask<HeldLease> HoldLeaseAsync(
+        this ILutraClient client, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
+        HeldLease.GrantAsync(client, new HoldOptions { TimeToLive = timeToLive }, cancellationToken);
 }

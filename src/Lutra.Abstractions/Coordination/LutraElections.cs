@@ -11,8 +11,7 @@ public sealed class LutraElections
 {
     private readonly ILutraClient client;
 
-    /// <summary>The same as <c>client.Elections</c>, which needs C# 14.</summary>
-    public LutraElections(ILutraClient client) => this.client = client;
+    internal LutraElections(ILutraClient client) => this.client = client;
 
     /// <summary>Waits until this program leads. Cancelling withdraws the candidate.</summary>
     /// <param name="value">Published to observers while this program leads, such as its address.</param>

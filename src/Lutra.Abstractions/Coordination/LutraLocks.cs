@@ -10,8 +10,7 @@ public sealed class LutraLocks
 {
     private readonly ILutraClient client;
 
-    /// <summary>The same as <c>client.Locks</c>, which needs C# 14.</summary>
-    public LutraLocks(ILutraClient client) => this.client = client;
+    internal LutraLocks(ILutraClient client) => this.client = client;
 
     /// <summary>Waits for the lock. Cancelling leaves the queue.</summary>
     /// <exception cref="LutraException">The name or time to live is invalid, the store is unavailable, or the lease was lost.</exception>

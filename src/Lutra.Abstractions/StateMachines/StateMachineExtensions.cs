@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Lutra.Abstractions.StateMachines.Json;
@@ -24,9 +25,7 @@ public static class StateMachineExtensions
 
     /// <param name="json">A source-generated context with the types of the state and the command, for trimming and Native AOT.</param>
     /// <inheritdoc cref="ReplicateAsync{TState, TCommand, TResult}(ILutraClient, string, StateMachineOptions, CancellationToken)"/>
-#if NET9_0_OR_GREATER
-    [System.Runtime.CompilerServices.OverloadResolutionPriority(-1)] // A bare new() means the options.
-#endif
+    [OverloadResolutionPriority(-1)] // A bare new() means the options.
     public static ValueTask<Replicated<TState, TCommand, TResult>> ReplicateAsync<TState, TCommand, TResult>(
         this ILutraClient client, string prefix, JsonSerializerContext json, StateMachineOptions? options = null,
         CancellationToken cancellationToken = default)

@@ -1,12 +1,14 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
+using Lutra.Abstractions.Transactions;
 using Lutra.Abstractions.Values;
 
 namespace Lutra;
 
 /// <summary>Operations of a transaction with text keys and values (UTF-8).</summary>
-public static partial class Do
+public static class Do
 {
     /// <summary>Writes a key.</summary>
     /// <param name="lease">Attach the key to this lease; 0: none.</param>
@@ -40,4 +42,28 @@ public static partial class Do
     public static DeleteOperation DeletePrefix(string prefix) => prefix is ""
         ? throw new ArgumentException("The prefix is empty. To delete all keys, use new DeleteOperation(KeyRange.All).", nameof(prefix))
         : new(KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix)));
+
+    /// <summary>
+    /// Writes a key that the store deletes after a time to live. Only for <see cref="Transaction.RunAsync"/>, which first grants a lease.
+    /// The keys of a transaction with the same time to live share that lease, and it remains until it expires.
+    /// </summary>
+    /// <param name="timeToLive">Rounded up to whole seconds. The servers raise it to at least the time of an election.</param>
+    /// <exception cref="LutraException">The time to live is not positive.</exception>
+    [OverloadResolutionPriority(-1)]
+    public static Operation Put(string key, string value, TimeSpan timeToLive) => ExpiringOperation.Of(Put(key, value), timeToLive);
+
+    /// <inheritdoc cref="Put(string, string, TimeSpan)"/>
+    [OverloadResolutionPriority(-1)]
+    public static Operation Put(string key, ReadOnlyMemory<byte> value, TimeSpan timeToLive) =>
+        ExpiringOperation.Of(Put(key, value), timeToLive);
+
+    /// <inheritdoc cref="Put(string, string, TimeSpan)"/>
+    [OverloadResolutionPriority(-1)]
+    public static Operation PutJson<T>(string key, T value, JsonTypeInfo<T> type, TimeSpan timeToLive) =>
+        ExpiringOperation.Of(PutJson(key, value, type), timeToLive);
+
+    /// <inheritdoc cref="Put(string, string, TimeSpan)"/>
+    [OverloadResolutionPriority(-1)]
+    [RequiresUnreferencedCode(JsonExtensions.NeedsReflection), RequiresDynamicCode(JsonExtensions.NeedsReflection)]
+    public static Operation PutJson<T>(string key, T value, TimeSpan timeToLive) => ExpiringOperation.Of(PutJson(key, value), timeToLive);
 }

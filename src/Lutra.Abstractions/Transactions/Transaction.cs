@@ -57,20 +57,6 @@ public sealed class Transaction
     public Transaction Else(params ReadOnlySpan<Operation> operations) =>
         Step(operation with { Else = [.. operation.Else, .. operations] });
 
-    // Before C# 13, params applies only to arrays.
-
-    /// <inheritdoc cref="If(ReadOnlySpan{Compare})"/>
-    [Pure]
-    public Transaction If(params Compare[] conditions) => If(new ReadOnlySpan<Compare>(conditions));
-
-    /// <inheritdoc cref="Then(ReadOnlySpan{Operation})"/>
-    [Pure]
-    public Transaction Then(params Operation[] operations) => Then(new ReadOnlySpan<Operation>(operations));
-
-    /// <inheritdoc cref="Else(ReadOnlySpan{Operation})"/>
-    [Pure]
-    public Transaction Else(params Operation[] operations) => Else(new ReadOnlySpan<Operation>(operations));
-
     /// <summary>Sends the transaction to the store.</summary>
     /// <exception cref="InvalidOperationException">The result of one of its steps was discarded.</exception>
     /// <inheritdoc cref="ILutraClient.PutAsync" path="/exception"/>

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using Lutra.Abstractions.Updates;
@@ -6,7 +7,7 @@ using Lutra.Abstractions.Values;
 namespace Lutra;
 
 /// <summary>Atomic read-modify-write of one key, with a commit for each change.</summary>
-public static partial class UpdateExtensions
+public static class UpdateExtensions
 {
     /// <summary>
     /// Reads a key and writes what <paramref name="update"/> returns. If the key changed in between, starts again, until it succeeds or is
@@ -43,6 +44,45 @@ public static partial class UpdateExtensions
             client, KeyOf(key), found => new(update(LosslessJson.Read(found, type, out unknown))),
             (_, value) => LosslessJson.Update(unknown, value, type), cancellationToken);
     }
+
+    /// <inheritdoc cref="UpdateAsync(ILutraClient, string, Func{string, string}, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    public static ValueTask<string?> UpdateAsync(
+        this ILutraClient client, string key, Func<string?, Task<string?>> update, CancellationToken cancellationToken = default) =>
+        RunAsync<string>(client, KeyOf(key), found => new(update(TextOf(found))), EncodeText, cancellationToken);
+
+    /// <inheritdoc cref="UpdateAsync(ILutraClient, string, Func{string, string}, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    public static ValueTask<string?> UpdateAsync(
+        this ILutraClient client, string key, Func<string?, CancellationToken, Task<string?>> update,
+        CancellationToken cancellationToken = default) =>
+        client.UpdateAsync(key, (string? old) => update(old, cancellationToken), cancellationToken);
+
+    /// <inheritdoc cref="UpdateAsync(ILutraClient, string, Func{string, string}, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    public static ValueTask<byte[]?> UpdateAsync(
+        this ILutraClient client, string key, Func<KeyValue?, byte[]?> update, CancellationToken cancellationToken = default) =>
+        client.UpdateAsync(KeyOf(key), update, cancellationToken);
+
+    /// <inheritdoc cref="UpdateAsync(ILutraClient, string, Func{string, string}, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    public static ValueTask<T?> UpdateJsonAsync<T>(
+        this ILutraClient client, string key, Func<T?, Task<T?>> update, JsonTypeInfo<T> type,
+        CancellationToken cancellationToken = default)
+        where T : class
+    {
+        UnknownMembers? unknown = null;
+        return RunAsync<T>(
+            client, KeyOf(key), found => new(update(LosslessJson.Read(found, type, out unknown))),
+            (_, value) => LosslessJson.Update(unknown, value, type), cancellationToken);
+    }
+
+    /// <inheritdoc cref="UpdateAsync(ILutraClient, string, Func{string, string}, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    public static ValueTask<T?> UpdateJsonAsync<T>(
+        this ILutraClient client, string key, Func<T?, CancellationToken, Task<T?>> update, JsonTypeInfo<T> type,
+        CancellationToken cancellationToken = default)
+        where T : class => client.UpdateJsonAsync(key, (T? old) => update(old, cancellationToken), type, cancellationToken);
 
     private static ValueTask<string?> UpdateTextAsync(
         ILutraClient client, string key, Func<string?, string?> update, TimeSpan? timeToLive, CancellationToken cancellationToken) =>

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -10,7 +11,7 @@ namespace Lutra;
 /// Values as JSON, by reflection. Names are written as declared and read in any case, and public fields are included.
 /// For other options, trimming or NativeAOT, use the overloads with a <see cref="JsonTypeInfo{T}"/>.
 /// </summary>
-public static partial class JsonExtensions
+public static class JsonExtensions
 {
     internal const string NeedsReflection = "JSON without a JsonTypeInfo uses reflection. Pass one from a JsonSerializerContext.";
 
@@ -44,6 +45,18 @@ public static partial class JsonExtensions
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
     public static ValueTask<T?> UpdateJsonAsync<T>(
         this ILutraClient client, string key, Func<T?, T?> update, CancellationToken cancellationToken = default)
+        where T : class => client.UpdateJsonAsync(key, update, TypeOf<T>(), cancellationToken);
+
+    /// <inheritdoc cref="UpdateExtensions.UpdateAsync(ILutraClient, string, Func{string, string}, CancellationToken)"/>
+    [OverloadResolutionPriority(-1), RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
+    public static ValueTask<T?> UpdateJsonAsync<T>(
+        this ILutraClient client, string key, Func<T?, Task<T?>> update, CancellationToken cancellationToken = default)
+        where T : class => client.UpdateJsonAsync(key, update, TypeOf<T>(), cancellationToken);
+
+    /// <inheritdoc cref="UpdateExtensions.UpdateAsync(ILutraClient, string, Func{string, string}, CancellationToken)"/>
+    [OverloadResolutionPriority(-1), RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
+    public static ValueTask<T?> UpdateJsonAsync<T>(
+        this ILutraClient client, string key, Func<T?, CancellationToken, Task<T?>> update, CancellationToken cancellationToken = default)
         where T : class => client.UpdateJsonAsync(key, update, TypeOf<T>(), cancellationToken);
 
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]

@@ -22,13 +22,11 @@ internal static class JsonMembers
     /// <summary>Why a type is refused, or null. The checks must know the type of a stored object without reading it.</summary>
     public static string? RefusalOf(JsonTypeInfo contract)
     {
-#if NET11_0_OR_GREATER
         if (contract is { Kind: JsonTypeInfoKind.Union } or { TypeClassifier: not null })
         {
             return $"{contract.Type.Name} is a union or has a type classifier, so its JSON does not name the case. "
                 + "Use a base type with a [JsonDerivedType] and a discriminator for each case, or give it a [JsonConverter].";
         }
-#endif
         return null;
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -6,7 +7,7 @@ using Lutra.Abstractions.Values;
 namespace Lutra;
 
 /// <summary>Values as text and JSON.</summary>
-public static partial class ValueExtensions
+public static class ValueExtensions
 {
     /// <summary>The key as text (UTF-8).</summary>
     public static string KeyText(this KeyValue found) => Encoding.UTF8.GetString(found.Key.Span);
@@ -33,4 +34,25 @@ public static partial class ValueExtensions
         this ILutraClient client, string key, JsonTypeInfo<T> type, ReadOptions options = default, CancellationToken cancellationToken = default)
         where T : class =>
         (await client.GetAsync(key, options, cancellationToken).ConfigureAwait(false))?.Json(type);
+
+    /// <inheritdoc cref="PutJsonAsync{T}(ILutraClient, string, T, JsonTypeInfo{T}, WriteOptions, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    public static ValueTask<PutResult> PutJsonAsync<T>(
+        this ILutraClient client, string key, T value, JsonTypeInfo<T> type, CancellationToken cancellationToken) =>
+        client.PutAsync(Do.PutJson(key, value, type), default, cancellationToken);
+
+    /// <summary>Stores a value as JSON, in a key that the store deletes after a time to live.</summary>
+    /// <inheritdoc cref="ILutraClient.PutExpiringAsync"/>
+    [OverloadResolutionPriority(-1)]
+    public static ValueTask<PutResult> PutJsonAsync<T>(
+        this ILutraClient client, string key, T value, JsonTypeInfo<T> type, TimeSpan timeToLive,
+        CancellationToken cancellationToken = default) =>
+        client.PutExpiringAsync(Do.PutJson(key, value, type), timeToLive, default, cancellationToken);
+
+    /// <inheritdoc cref="GetJsonAsync{T}(ILutraClient, string, JsonTypeInfo{T}, ReadOptions, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    public static ValueTask<T?> GetJsonAsync<T>(
+        this ILutraClient client, string key, JsonTypeInfo<T> type, CancellationToken cancellationToken)
+        where T : class =>
+        client.GetJsonAsync(key, type, default(ReadOptions), cancellationToken);
 }

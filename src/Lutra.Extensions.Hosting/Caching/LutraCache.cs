@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Concurrent;
 using System.Text;
 using Microsoft.Extensions.Caching.Distributed;
@@ -8,7 +9,7 @@ namespace Lutra.Extensions.Hosting.Caching;
 /// A cache whose entries the store deletes when they expire. A lease carries the sliding expiration; the deadline is also kept in the entry,
 /// because a lease can outlive it after a change of leader.
 /// </summary>
-internal sealed partial class LutraCache(ILutraClient store, string prefix, Consistency consistency, TimeProvider time) : IDistributedCache
+internal sealed class LutraCache(ILutraClient store, string prefix, Consistency consistency, TimeProvider time) : IBufferDistributedCache
 {
     // A read extends a short window by a tenth more, so that a busy entry is rewritten about ten times per window.
     private const int RewritesPerWindow = 10;
@@ -45,6 +46,22 @@ internal sealed partial class LutraCache(ILutraClient store, string prefix, Cons
 
     public async Task RemoveAsync(string key, CancellationToken token = default) =>
         await store.DeleteAsync(NameOf(key), cancellationToken: token).ConfigureAwait(false);
+
+    public bool TryGet(string key, IBufferWriter<byte> destination) => Blocking.Run(() => TryGetAsync(key, destination));
+
+    public async ValueTask<bool> TryGetAsync(string key, IBufferWriter<byte> destination, CancellationToken token = default)
+    {
+        if (await FindAsync(key, token).ConfigureAwait(false) is not { } value)
+            return false;
+        destination.Write(value.Span);
+        return true;
+    }
+
+    public void Set(string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options) => Set(key, value.ToArray(), options);
+
+    public ValueTask SetAsync(
+        string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options, CancellationToken token = default) =>
+        new(SetAsync(key, value.ToArray(), options, token));
 
     private static TimeSpan? Finite(TimeSpan? lifetime) => lifetime > LifetimeMax ? null : lifetime;
 

@@ -1,14 +1,12 @@
 using Lutra;
 using Lutra.Extensions.Hosting;
 using Lutra.Extensions.Hosting.Caching;
-using Microsoft.Extensions.Caching.Distributed;
-using Microsoft.Extensions.Options;
-#if NET9_0_OR_GREATER
 using Lutra.Extensions.Hosting.Caching.Hybrid;
+using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.Caching.Memory;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-#endif
+using Microsoft.Extensions.Options;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -26,7 +24,6 @@ public static class LutraCacheServiceCollectionExtensions
             return new LutraCache(provider.GetStore(options.Store), options.PrefixIn(provider), options.Consistency, provider.GetTime());
         });
     }
-#if NET9_0_OR_GREATER
 
     /// <summary>
     /// Adds a <see cref="HybridCache"/> that is coherent: a change on one replica removes the old value from the memory of all. Call it
@@ -56,5 +53,4 @@ public static class LutraCacheServiceCollectionExtensions
 
         static bool IsUpToADay(TimeSpan timeout) => timeout >= TimeSpan.Zero && timeout <= TimeSpan.FromDays(1);
     }
-#endif
 }

@@ -1,4 +1,3 @@
-#if NET11_0_OR_GREATER
 using Microsoft.Extensions.Options;
 
 namespace Lutra.Extensions.Hosting.Configuration;
@@ -31,4 +30,3 @@ internal sealed class AwaitedValidator<T>(IAsyncValidateOptions<T> validator) : 
         }
     }
 }
-#endif

@@ -39,9 +39,7 @@ internal abstract class OptionsProbe
             if (factory.GetType() == typeof(OptionsFactory<T>))
             {
                 var validators = services.All<IValidateOptions<T>>();
-#if NET11_0_OR_GREATER
                 validators = [.. validators.Select(each => each is IAsyncValidateOptions<T> slow ? new AwaitedValidator<T>(slow) : each)];
-#endif
                 factory = new OptionsFactory<T>(services.All<IConfigureOptions<T>>(), services.All<IPostConfigureOptions<T>>(), validators);
             }
 

@@ -33,19 +33,33 @@ public sealed class InstallTests
         Assert.Equal(0, dev.ExitCode);
     }
 
-    [Fact]
-    public async Task A_project_for_an_older_runtime_is_told_that_the_node_needs_a_newer_one()
+    [Theory]
+    [InlineData("Grpc")]
+    [InlineData("Rest")]
+    public async Task A_web_app_uses_the_packages_over_mutual_TLS(string transport)
     {
         using var user = new UserFolder();
-        File.WriteAllText(user.PathOf("Older.csproj"), """
-            <Project Sdk="Microsoft.NET.Sdk">
-              <PropertyGroup><TargetFramework>net8.0</TargetFramework></PropertyGroup>
-              <ItemGroup><PackageReference Include="Lutra.Node" Version="$(LutraVersion)" /></ItemGroup>
-            </Project>
-            """);
-        using var restore = user.Start("dotnet", "restore", "--disable-build-servers");
-        await restore.ExitedAsync(TimeSpan.FromMinutes(3));
-        Assert.Matches(@"NU1202: Package Lutra\.Node .*net11\.0", restore.Output);
+        await user.BuildAsync("Web");
+        await user.RunAsync([.. LutraProcess.Program, "cert", "init", "1=localhost", "--client=web", "--dir=."]);
+        var (address, url) = ($"localhost:{LoopbackPorts.Next()}", $"http://localhost:{LoopbackPorts.Next()}");
+        string[] tls = ["--cert-file=1.crt", "--key-file=1.key", "--trusted-ca-file=ca.crt", "--client-cert-auth=true"];
+        using var node = user.Start([.. LutraProcess.Program, "serve", $"--addr={address}", .. tls]);
+        await node.UntilOutputAsync("is the leader in term");
+        using var web = user.Start(
+            "dotnet", "Web/bin/Debug/net11.0/Web.dll", $"--urls={url}", $"--store:Endpoints=https://{address}",
+            $"--store:Transport={transport}", "--store:CaFile=ca.crt", "--store:CertFile=web.crt", "--store:KeyFile=web.key",
+            "--store:AddIdempotencyKeys=true", "--store:Timeout=00:01:00");
+        await web.UntilOutputAsync("Application started");
+
+        using var http = new HttpClient { BaseAddress = new Uri(url) };
+        await Poll.ValueAsync(() => http.GetStringAsync("setting"), setting => setting == "elected");
+        (string, string)[] pages = [("visit", "x"), ("protect", "secret"), ("cache", "otter"), ("watch", "300000"), ("health", "Healthy")];
+        foreach (var (path, expected) in pages)
+            Assert.Equal(expected, await http.GetStringAsync(path));
+        Assert.Equal(("false", "7"), (await http.GetStringAsync("update"), await http.GetStringAsync("sum")));
+        web.Terminate();
+        await web.ExitedAsync(TimeSpan.FromMinutes(3));
+        Assert.True(web.ExitCode == 0, web.Output);
     }
 
     [Fact]
@@ -67,11 +81,13 @@ public sealed class InstallTests
     }
 
     [Fact]
-    public async Task A_program_with_old_packages_restores_and_runs()
+    public async Task A_worker_embeds_a_node_without_ASP_NET_Core()
     {
         using var user = new UserFolder();
         await user.BuildAsync("Worker");
         Assert.Equal("otter Healthy", await user.RunAsync("dotnet", "Worker/bin/Debug/net11.0/Worker.dll", "--Lutra:InMemory=true"));
+        var settings = File.ReadAllText(user.PathOf("Worker/bin/Debug/net11.0/Worker.runtimeconfig.json"));
+        Assert.DoesNotContain("AspNetCore", settings, StringComparison.Ordinal);
     }
 
     [Fact]

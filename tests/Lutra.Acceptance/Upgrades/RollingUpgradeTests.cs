@@ -107,7 +107,7 @@ public sealed class RollingUpgradeTests
             {
                 await client.PutAsync(key, value, cancellationToken: CancellationToken.None);
                 written[key] = value;
-                await client.PutExpiringAsync("expiring", key, TimeSpan.FromHours(1), cancellationToken: CancellationToken.None);
+                await client.PutAsync("expiring", key, TimeSpan.FromHours(1), cancellationToken: CancellationToken.None);
             }
             catch (LutraException)
             {

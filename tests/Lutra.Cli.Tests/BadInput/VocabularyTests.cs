@@ -97,7 +97,7 @@ public sealed class VocabularyTests
     public async Task A_key_as_JSON_has_its_lease()
     {
         await using var served = await ServedNode.StartAsync();
-        var put = await served.Node.PutExpiringAsync("a", "1", TimeSpan.FromHours(1));
+        var put = await served.Node.PutAsync("a", "1", TimeSpan.FromHours(1));
         var run = await CommandRun.OfAsync(["get", "a", "-o", "json", "-s", served.Address, "--timeout", "60"]);
         Assert.Equal(put.Lease, (long?)JsonNode.Parse(run.Output)!["lease"]);
     }

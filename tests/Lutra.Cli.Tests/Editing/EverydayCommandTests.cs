@@ -277,7 +277,7 @@ public sealed class EverydayCommandTests : IAsyncLifetime
     public async Task An_edit_keeps_the_lease_and_loses_neither_side_of_a_conflict()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "The editors are shell commands.");
-        var lease = (await Node.PutExpiringAsync("a", "old", TimeSpan.FromHours(1))).Lease;
+        var lease = (await Node.PutAsync("a", "old", TimeSpan.FromHours(1))).Lease;
         Environment.SetEnvironmentVariable("VISUAL", "echo new >");
         await RunAsync(0, "edit a");
         Assert.Equal("No changes.", await RunAsync(0, "edit a"));

@@ -59,13 +59,13 @@ public sealed class RevertCommandTests : IAsyncLifetime
     public async Task A_revert_leaves_locks_and_registrations_alone(bool isCompacted)
     {
         await node.Alice.PutAsync("app/url", "old");
-        await node.Node.PutExpiringAsync("app/web1", "then", TimeSpan.FromHours(1));
+        await node.Node.PutAsync("app/web1", "then", TimeSpan.FromHours(1));
         var former = await node.Node.Locks.AcquireAsync("app/lock");
         string[] revert = ["revert", "--to", $"{node.Node.Revision}", "--prefix", "app/", "--drop-ended-leases", "--yes"];
         await former.DisposeAsync();
         await using var held = await node.Node.Locks.AcquireAsync("app/lock");
-        await node.Node.PutExpiringAsync("app/web1", "now", TimeSpan.FromHours(1));
-        await node.Node.PutExpiringAsync("app/web2", "now", TimeSpan.FromHours(1));
+        await node.Node.PutAsync("app/web1", "now", TimeSpan.FromHours(1));
+        await node.Node.PutAsync("app/web2", "now", TimeSpan.FromHours(1));
         var expected = await node.ContentAsync();
         await node.Deploy.PutAsync("app/url", "bad");
         if (isCompacted)
@@ -76,7 +76,7 @@ public sealed class RevertCommandTests : IAsyncLifetime
         Assert.Equal(expected, await node.ContentAsync());
 
         // Data that stays under a lease does not come back, which a script must learn.
-        await node.Node.PutExpiringAsync("app/url", "bad", TimeSpan.FromHours(1));
+        await node.Node.PutAsync("app/url", "bad", TimeSpan.FromHours(1));
         await node.RunAsync(4, revert);
     }
 

@@ -17,7 +17,7 @@ public sealed class ExpiringPutTests(RunningStore store)
     public async Task The_key_has_a_lease_of_its_own(string kind)
     {
         await using var client = Open(kind);
-        var written = await client.PutExpiringAsync($"expiring/{kind}", "otter", TimeSpan.FromSeconds(99.5));
+        var written = await client.PutAsync($"expiring/{kind}", "otter", TimeSpan.FromSeconds(99.5));
         var found = (await client.GetAsync($"expiring/{kind}"))!;
         Assert.Equal("otter", found.Text());
         Assert.Equal(written.Lease, found.Lease);
@@ -33,8 +33,8 @@ public sealed class ExpiringPutTests(RunningStore store)
     {
         await using var client = Open(kind);
         var options = new WriteOptions($"expiring-{kind}");
-        var first = await client.PutExpiringAsync($"expiring/once/{kind}", "otter", TimeSpan.FromMinutes(1), options);
-        var second = await client.PutExpiringAsync($"expiring/once/{kind}", "otter", TimeSpan.FromMinutes(1), options);
+        var first = await client.PutExpiringAsync(Do.Put($"expiring/once/{kind}", "otter"), TimeSpan.FromMinutes(1), options);
+        var second = await client.PutExpiringAsync(Do.Put($"expiring/once/{kind}", "otter"), TimeSpan.FromMinutes(1), options);
         Assert.Equal((first.Revision, first.Lease), (second.Revision, second.Lease));
     }
 
@@ -56,9 +56,9 @@ public sealed class ExpiringPutTests(RunningStore store)
     {
         var options = new WriteOptions("overtaken");
         ILutraClient stalled = new OvertakenClient(
-            store.Node, async () => await store.Node.PutExpiringAsync("expiring/overtaken", "otter", TimeSpan.FromHours(1), options));
+            store.Node, async () => await store.Node.PutExpiringAsync(Do.Put("expiring/overtaken", "otter"), TimeSpan.FromHours(1), options));
         await Assert.ThrowsAsync<LutraException>(
-            async () => await stalled.PutExpiringAsync("expiring/overtaken", "otter", TimeSpan.FromHours(1), options));
+            async () => await stalled.PutExpiringAsync(Do.Put("expiring/overtaken", "otter"), TimeSpan.FromHours(1), options));
         Assert.Equal("otter", (await store.Node.GetAsync("expiring/overtaken"))?.Text());
     }
 

@@ -29,7 +29,7 @@ public sealed class TelemetryTests(RunningStore store)
         {
             trace = root.TraceId;
             await client.PutAsync("telemetry/trace", "otter");
-            await store.Node.PutExpiringAsync("telemetry/expiring", "otter", TimeSpan.FromMinutes(1));
+            await store.Node.PutAsync("telemetry/expiring", "otter", TimeSpan.FromMinutes(1));
             await Assert.ThrowsAsync<LutraException>(async () => await client.RangeAsync(new RangeOperation(KeyRange.All, Revision: new Revision(long.MaxValue))));
         }
 

@@ -20,7 +20,7 @@ public sealed partial class FirstGuessTests : IAsyncLifetime
     [Fact]
     public async Task A_token_may_follow_the_required_arguments()
     {
-        await store.PutExpiringAsync("a/1", "text", Minute, token);
+        await store.PutAsync("a/1", "text", Minute, token);
         await store.PutAsync("a/1", "text", token);
         await store.PutAsync("a/2", new byte[] { 1, 2 }, token);
         await store.Transaction().Then(Do.Put("a/3", new byte[] { 3 }), Do.Put("b", "")).RunAsync(token);

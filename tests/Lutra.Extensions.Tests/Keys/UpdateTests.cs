@@ -46,7 +46,7 @@ public sealed partial class UpdateTests(RunningStore store)
     {
         await using var client = StoreKinds.Open(store, kind);
         var key = $"update/lease/{kind}";
-        var written = await client.PutExpiringAsync(key, "a", TimeSpan.FromHours(1));
+        var written = await client.PutAsync(key, "a", TimeSpan.FromHours(1));
         await client.UpdateAsync(key, old => old + "b");
         Assert.Equal("ab", (await client.GetAsync(key))!.Text());
         await client.RevokeLeaseAsync(written.Lease);

@@ -132,7 +132,7 @@ public sealed class EmbeddedNodesTests : IAsyncLifetime
         await node.PutAsync("name", "otter");
         var before = (await node.ReportAsync(TimeSpan.FromMinutes(1))).LogSync.Count;
         for (var number = 0; number < Puts; number++)
-            await node.PutExpiringAsync($"{number}", "otter", TimeSpan.FromHours(1));
+            await node.PutAsync($"{number}", "otter", TimeSpan.FromHours(1));
         var after = (await node.ReportAsync(TimeSpan.FromMinutes(1))).LogSync.Count;
 
         // The node itself may also write now and then.

@@ -17,7 +17,7 @@ public sealed class CapacityTests : IDisposable
         await using (var node = await StartAsync(options with { HistoryRetention = TimeSpan.Zero }))
         {
             for (var write = 0; write < 100; write++)
-                await node.PutExpiringAsync("key", Incompressible.Text(10_000), TimeSpan.FromDays(1));
+                await node.PutAsync("key", Incompressible.Text(10_000), TimeSpan.FromDays(1));
             Assert.Single(await node.LeasesAsync());
             await Poll.UntilAsync(async () => (await node.StatusAsync()).Warnings.Length > 0);
             await Poll.UntilAsync(() => log.Any(line => line.Contains("Set HistoryRetention", StringComparison.Ordinal)));

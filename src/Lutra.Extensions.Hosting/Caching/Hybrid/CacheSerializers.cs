@@ -1,4 +1,3 @@
-#if NET9_0_OR_GREATER
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.ComponentModel;
@@ -102,4 +101,3 @@ internal sealed class CacheSerializers(IServiceProvider services, JsonSerializer
         public void Serialize(T value, IBufferWriter<byte> target) => target.Write(LosslessJson.Write(value, type));
     }
 }
-#endif

@@ -1,4 +1,3 @@
-#if NET9_0_OR_GREATER
 using System.Buffers;
 using Microsoft.Extensions.Caching.Hybrid;
 
@@ -38,4 +37,3 @@ internal sealed class CachedValue<T>
             : new(serializer, bytes, value);
     }
 }
-#endif

@@ -1,4 +1,3 @@
-#if NET9_0_OR_GREATER
 using System.Collections.Immutable;
 
 namespace Lutra.Extensions.Hosting.Caching.Hybrid;
@@ -92,4 +91,3 @@ internal sealed class EntryClaims(TaggedStore entries, TimeSpan sharedComputatio
     /// <param name="IsOwn">This caller wrote the claim, and has to end it.</param>
     internal readonly record struct Claim(TaggedStore.Found Found, bool MayStore = false, bool IsOwn = false);
 }
-#endif

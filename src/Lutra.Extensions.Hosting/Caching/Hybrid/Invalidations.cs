@@ -1,4 +1,3 @@
-#if NET9_0_OR_GREATER
 using System.Text;
 using Lutra.Abstractions.Views;
 
@@ -150,4 +149,3 @@ internal sealed class Invalidations : IAsyncDisposable
         }
     }
 }
-#endif

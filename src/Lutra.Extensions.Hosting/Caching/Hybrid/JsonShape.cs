@@ -1,4 +1,3 @@
-#if NET9_0_OR_GREATER
 using System.Text.Json;
 
 namespace Lutra.Extensions.Hosting.Caching.Hybrid;
@@ -49,4 +48,3 @@ internal static class JsonShape
         _ => [],
     };
 }
-#endif

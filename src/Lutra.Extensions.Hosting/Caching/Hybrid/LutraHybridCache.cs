@@ -1,4 +1,3 @@
-#if NET9_0_OR_GREATER
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Caching.Hybrid;
@@ -300,4 +299,3 @@ internal sealed class LutraHybridCache : HybridCache, IAsyncDisposable, IDisposa
             : time.GetUtcNow();
     }
 }
-#endif

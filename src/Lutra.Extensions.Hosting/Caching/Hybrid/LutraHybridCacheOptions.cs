@@ -1,4 +1,3 @@
-#if NET9_0_OR_GREATER
 using System.Text.Json;
 using Lutra.Extensions.Hosting;
 using Microsoft.Extensions.Caching.Hybrid;
@@ -61,4 +60,3 @@ public sealed class LutraHybridCacheOptions
 
     internal long StoreLimitOf(long? safeShare) => StoreBytes ?? Math.Min(safeShare ?? DefaultBytes, DefaultStoreBytesMax);
 }
-#endif

@@ -1,4 +1,3 @@
-#if NET9_0_OR_GREATER
 namespace Lutra.Extensions.Hosting.Caching.Hybrid;
 
 /// <summary>That a value was current at a revision, and the stamps of the names whose change would end that.</summary>
@@ -39,4 +38,3 @@ internal readonly record struct Proof(Proof.Stamp[] Stamps, long Revision)
         }
     }
 }
-#endif

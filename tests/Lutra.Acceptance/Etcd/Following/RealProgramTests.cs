@@ -68,7 +68,7 @@ public sealed partial class RealProgramTests
             await MoveAsync(etcd, lutra);
 
             // Once a lease of the same length has expired, Patroni's has been renewed in Lutra.
-            await lutra.Client.PutExpiringAsync("clock", "1", TimeSpan.FromSeconds(35));
+            await lutra.Client.PutAsync("clock", "1", TimeSpan.FromSeconds(35));
             await lutra.UntilAsync(async () => await lutra.Client.GetAsync("clock") is null);
             Assert.True(leader!.CreateRevision == (await lutra.Client.GetAsync("/service/otters/leader"))?.CreateRevision, primary.Output);
             Assert.True(started == primary.Sql("SELECT pg_postmaster_start_time()"), primary.Output);

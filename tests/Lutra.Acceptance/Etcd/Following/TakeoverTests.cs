@@ -106,7 +106,7 @@ public sealed class TakeoverTests
         await lutra.FollowAsync();
         await lutra.UntilAsync("/follow", "\"last_equal\"");
         var reached = proxy.CutAt("etcdserverpb.Maintenance/HashKV", 1, delivers: false);
-        await etcd.Client.PutExpiringAsync("leased", "1", TimeSpan.FromSeconds(10));
+        await etcd.Client.PutAsync("leased", "1", TimeSpan.FromSeconds(10));
         await lutra.RequestAsync(HttpMethod.Post, "/follow/takeover");
         await reached;
         await CrashAsync(etcd, proxy, lutra, "taken_over");
@@ -354,7 +354,7 @@ public sealed class TakeoverTests
         await lutra.FollowAsync();
         Assert.StartsWith("0 ", Line(await lutra.RunAsync("follow", "takeover", "--yes")), StringComparison.Ordinal);
         etcd.KillAll();
-        await lutra.Client.PutExpiringAsync("after", "1", TimeSpan.FromHours(2));
+        await lutra.Client.PutAsync("after", "1", TimeSpan.FromHours(2));
         var expected = await lutra.PortraitAsync();
 
         // The alarm stops the writers, and travels in the snapshot.

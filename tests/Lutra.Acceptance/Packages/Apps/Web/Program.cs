@@ -1,4 +1,4 @@
-// Uses the client and each host extension once, in C# 12.
+// Uses the client and each host extension once.
 using Lutra;
 using Medallion.Threading;
 using Microsoft.AspNetCore.DataProtection;
@@ -19,7 +19,6 @@ var store = app.Services.GetRequiredService<ILutraClient>();
 builder.Configuration.AddLutra(store, "settings/", optional: true, reloadOnChange: true);
 
 app.MapHealthChecks("/health");
-app.MapGet("/runtime", () => Environment.Version.Major);
 app.MapGet("/setting", () => app.Configuration["Leader"] ?? "");
 app.MapGet("/visit", () => store.UpdateAsync("visits", old => old + "x"));
 app.MapGet("/update", () => store.UpdateAsync(["a", "b"], keys => keys.Exists("a")));
@@ -35,7 +34,7 @@ app.MapGet("/watch", async () =>
 {
     byte[] key = [0xfb, 0xff];
     await using var lease = await store.HoldLeaseAsync();
-    await using var held = await new LutraLocks(store).AcquireAsync("locks/watch");
+    await using var held = await store.Locks.AcquireAsync("locks/watch");
     await using var watch = store.ListAndWatchAsync(KeyRange.Prefix(key)).GetAsyncEnumerator();
     await watch.MoveNextAsync();
     await store.Transaction().If(held.IsHeld).Then(new PutOperation(key, new byte[300_000], lease.Id)).Else(Do.Get("visits")).RunAsync();
