@@ -26,7 +26,7 @@ internal sealed partial class KeyClassifier
     public IReadOnlyCollection<string> Machines => machines;
 
     public static bool IsLockEntry(KeyValue? key) =>
-        key is not null && LockQueue.IsEntry(key.Key.Span[(key.Key.Span.LastIndexOf((byte)'/') + 1)..], key.Lease);
+        key is not null && LockKeys.IsEntry(key.Key.Span[(key.Key.Span.LastIndexOf((byte)'/') + 1)..], key.Lease);
 
     /// <summary>Whether it is the entry or the cooldown of a lock. Either would stop a job if it were revived.</summary>
     public static bool IsOfLock(KeyValue? key) => IsLockEntry(key) || (key is { Lease: not 0 } && IsNameOfCooldown(key.Key.Span));

@@ -11,7 +11,7 @@ internal static class ApplicationPrefix
     /// <returns>Null if none was chosen.</returns>
     public static string? Of(ILutraClient client) => Chosen.TryGetValue(client, out var prefix) ? prefix : null;
 
-    public static void Choose(ILutraClient client, string prefix) => Chosen.AddOrUpdate(client, SettingNames.Folder(prefix));
+    public static void Choose(ILutraClient client, string prefix) => Chosen.AddOrUpdate(client, KeyFolder.Of(prefix));
 
     /// <summary>Puts a name below the client's prefix, unless it is there already.</summary>
     public static string Qualify(ILutraClient client, string name) =>

@@ -20,10 +20,7 @@ internal sealed class LockQueue(ILutraClient client, string name)
 
     public KeyRange Range => KeyRange.Prefix(prefix);
 
-    /// <param name="suffix">The key without the name and its slash.</param>
-    public static bool IsEntry(ReadOnlySpan<byte> suffix, long lease) => lease != 0 && suffix.SequenceEqual(SuffixOf(lease));
-
-    public ReadOnlyMemory<byte> KeyOf(long lease) => (byte[])[.. prefix, .. SuffixOf(lease)];
+    public ReadOnlyMemory<byte> KeyOf(long lease) => (byte[])[.. prefix, .. LockKeys.SuffixOf(lease)];
 
     /// <summary>Whether a key may be an entry. The lease of a deleted key is unknown, so this only checks its form.</summary>
     public bool MayBeEntry(ReadOnlySpan<byte> key) =>
@@ -90,7 +87,5 @@ internal sealed class LockQueue(ILutraClient client, string name)
     private bool LackLeases(ImmutableArray<KeyValue> keys) =>
         keys.All(static key => key.Lease == 0) && keys.Any(key => MayBeEntry(key.Key.Span));
 
-    private static byte[] SuffixOf(long lease) => Encoding.ASCII.GetBytes(lease.ToString("x", CultureInfo.InvariantCulture));
-
-    private bool IsEntry(KeyValue candidate) => IsEntry(candidate.Key.Span[prefix.Length..], candidate.Lease);
+    private bool IsEntry(KeyValue candidate) => LockKeys.IsEntry(candidate.Key.Span[prefix.Length..], candidate.Lease);
 }

@@ -19,9 +19,6 @@ internal static class SettingNames
         return MayHaveSlash(name, depth) ? name : part;
     }
 
-    /// <summary>Ends a prefix with a separator, so that <c>shop</c> excludes <c>shop2/</c>.</summary>
-    public static string Folder(string prefix) => prefix is [.., not ('/' or ':')] ? prefix + '/' : prefix;
-
     /// <summary>The name in .NET's configuration, which ignores case: <c>Mail:Host</c>.</summary>
     public static string Configuration(string path) => path.Replace('/', ':');
 

@@ -15,7 +15,7 @@ internal sealed class StoredSettings
 
     public StoredSettings(string prefix, Revision revision, IEnumerable<KeyValue> keys)
     {
-        (Prefix, Range, Revision) = (SettingNames.Folder(prefix), RangeOf(prefix), revision);
+        (Prefix, Range, Revision) = (KeyFolder.Of(prefix), RangeOf(prefix), revision);
         AllKeys = [.. keys.Where(static each => !ServiceKeys.Contains(each)).OrderBy(static each => each.Key, KeyOrder)];
         Keys = [.. AllKeys.Where(IsSetting)];
     }
@@ -102,7 +102,7 @@ internal sealed class StoredSettings
         return keys;
     }
 
-    private static KeyRange RangeOf(string prefix) => KeyRange.Prefix(Encoding.UTF8.GetBytes(SettingNames.Folder(prefix)));
+    private static KeyRange RangeOf(string prefix) => KeyRange.Prefix(Encoding.UTF8.GetBytes(KeyFolder.Of(prefix)));
 
     private static LutraException Unfit(KeyValue key, string reason) =>
         new(LutraError.InvalidArgument, $"The key {SettingNames.Quote(key.KeyText())} {reason}");

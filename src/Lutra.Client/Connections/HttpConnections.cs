@@ -66,6 +66,9 @@ internal static class HttpConnections
     public static bool IsTlsRefusal(Exception? failure) => failure is AuthenticationException
         or ConnectionRejectedException { IsAfterHandshake: true } || (failure is not null && IsTlsRefusal(failure.InnerException));
 
+    /// <summary>Whether the store is unavailable, as opposed to refusing this client.</summary>
+    public static bool IsOutage(LutraException failure) => failure.IsOutage && !IsTlsRefusal(failure);
+
     /// <summary>Why the connection failed, without a full stop.</summary>
     public static string ReasonOf(HttpRequestException failure)
     {

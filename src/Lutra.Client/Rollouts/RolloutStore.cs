@@ -20,7 +20,7 @@ internal sealed class RolloutStore(ILutraClient client, string prefix)
 
     public ILutraClient Client => client;
 
-    public string Prefix { get; } = SettingNames.Folder(prefix);
+    public string Prefix { get; } = KeyFolder.Of(prefix);
 
     public string LockName => $"{Prefix}turn";
 

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Lutra.Client.Connections;
 
 namespace Lutra.Client.Rollouts;
 
@@ -12,9 +11,6 @@ internal sealed partial class SettingsFile(string path, string[] prefixes, Actio
     private const int SizeBytesMax = 128 * 1024 * 1024;
 
     private bool hasFailed;
-
-    /// <summary>Whether the store is unavailable, as opposed to refusing this client.</summary>
-    public static bool IsOutage(LutraException failure) => failure.IsOutage && !HttpConnections.IsTlsRefusal(failure);
 
     public Content? TryRead(out string? fault)
     {

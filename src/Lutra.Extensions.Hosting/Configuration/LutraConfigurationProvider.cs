@@ -2,6 +2,7 @@ using Lutra.Abstractions.Coordination;
 using Lutra.Abstractions.Documents;
 using Lutra.Abstractions.Failures;
 using Lutra.Abstractions.Threading;
+using Lutra.Client.Connections;
 using Lutra.Client.Rollouts;
 using Lutra.Extensions.Hosting.Secrets;
 using Microsoft.Extensions.Configuration;
@@ -181,7 +182,7 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
             // The host listens only after this. If the keys may come later, it does not wait for its own node to find a majority.
             return Blocking.Run(() => reader.ReadFirstAsync(rolloutKeys, options.Optional && Follows && !hasBegun, ending.Token));
         }
-        catch (LutraException outage) when (hasSaved && SettingsFile.IsOutage(outage))
+        catch (LutraException outage) when (hasSaved && HttpConnections.IsOutage(outage))
         {
             Tell($"Starting with the settings in {options.FallbackFile}.", outage);
             loads.Failed(outage);

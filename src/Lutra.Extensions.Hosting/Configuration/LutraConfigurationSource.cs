@@ -1,3 +1,4 @@
+using Lutra.Abstractions;
 using Lutra.Abstractions.Documents;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
@@ -12,7 +13,7 @@ internal sealed record LutraConfigurationSource(Func<ILutraClient> Open, bool Ow
 
     public IConfigurationProvider Build(IConfigurationBuilder builder)
     {
-        if (Options.Rollout is { } given && SettingNames.Folder(given) is var rollout
+        if (Options.Rollout is { } given && KeyFolder.Of(given) is var rollout
             && (rollout.StartsWith(Folder, StringComparison.Ordinal) || Folder.StartsWith(rollout, StringComparison.Ordinal)))
             throw new ArgumentException($"The rollout needs a prefix apart from the settings, as in Rollout = \"rollouts/{Folder}\".");
         SettingsGuard.AddToComingHosts();

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Lutra.Abstractions;
 using Lutra.Abstractions.Coordination;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest;
@@ -23,7 +24,7 @@ internal static class LeasePages
         var (keys, total) = (new List<byte[]>(), 0);
         var scan = await LeasedKeys.VisitAsync(call, lease: null, (lease, key) =>
         {
-            if (key.StartsWith(prefix) && key.LastIndexOf((byte)'/') is > 0 and var slash && LockQueue.IsEntry(key[(slash + 1)..], lease)
+            if (key.StartsWith(prefix) && key.LastIndexOf((byte)'/') is > 0 and var slash && LockKeys.IsEntry(key[(slash + 1)..], lease)
                 && ++total <= LockEntriesMax)
                 keys.Add(key.ToArray());
         });

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Lutra.Abstractions;
 using Lutra.Abstractions.Documents;
 using Lutra.Abstractions.History;
 using Lutra.Cli.Client;
@@ -79,7 +80,7 @@ internal sealed class ApplyCommand : ClientCommand
             return ExitCode.Error;
         if ((writes ? await WriteAsync(plan, allowed, cancellationToken) : plan.Revision) is not { } revision)
         {
-            var folder = SettingNames.Quote(SettingNames.Folder(given));
+            var folder = SettingNames.Quote(KeyFolder.Of(given));
             ErrorOutput.Write($"Keys under {folder} changed meanwhile. Nothing was written; apply it again.");
             return ExitCode.CompareFailed;
         }
@@ -93,7 +94,7 @@ internal sealed class ApplyCommand : ClientCommand
     }
 
     private static string NameOf(KeyDifference change, string prefix) =>
-        SecretMask.NameWithin(SettingNames.Folder(prefix), (change.After ?? change.Before)!.KeyText());
+        SecretMask.NameWithin(KeyFolder.Of(prefix), (change.After ?? change.Before)!.KeyText());
 
     private static async Task<Revision?> WriteAsync(SettingsPreview plan, SettingsMistakes allowed, CancellationToken cancellationToken)
     {

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Lutra.Abstractions;
 using Lutra.Abstractions.Documents;
 using Lutra.Cli.Client;
 using Lutra.Cli.Documents;
@@ -69,7 +70,7 @@ internal sealed class GetCommand : ClientCommand
                 return ExitCode.Ok;
             ErrorOutput.Write(start is null
                 ? $"There is no key {keys.Describe(parsed)}."
-                : $"No key begins with {SettingNames.Quote(asFile is null ? start : SettingNames.Folder(start))}.");
+                : $"No key begins with {SettingNames.Quote(asFile is null ? start : KeyFolder.Of(start))}.");
             return ExitCode.NotFound;
         }
 

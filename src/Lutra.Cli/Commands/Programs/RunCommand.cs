@@ -4,6 +4,7 @@ using Lutra.Cli.Commands.Programs.Rollouts;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Cli.Supervision;
+using Lutra.Client.Connections;
 using Lutra.Client.Rollouts;
 
 namespace Lutra.Cli.Commands.Programs;
@@ -80,7 +81,7 @@ internal sealed class RunCommand : JobCommand
         {
             return await environment.ReadAsync(cancellationToken);
         }
-        catch (LutraException failure) when (fallback is not null && SettingsFile.IsOutage(failure))
+        catch (LutraException failure) when (fallback is not null && HttpConnections.IsOutage(failure))
         {
             return fallback.Load(failure);
         }

@@ -1,4 +1,5 @@
 using System.Text;
+using Lutra.Abstractions;
 using Lutra.Abstractions.Documents;
 using Lutra.Cli.Output;
 using Lutra.Client.Rollouts;
@@ -43,7 +44,7 @@ internal sealed class StoredEnvironment(ILutraClient client, string[] prefixes, 
     // A rollout reads the same secrets at many revisions, and each decryption takes milliseconds.
     private readonly Dictionary<KeyValue, KeyValue> decrypted = [];
 
-    public IEnumerable<string> Folders => prefixes.Concat(overrides).Select(SettingNames.Folder);
+    public IEnumerable<string> Folders => prefixes.Concat(overrides).Select(KeyFolder.Of);
 
     public IEnumerable<KeyRange> Ranges => Folders.Select(prefix => new StoredSettings(prefix, default, []).Range);
 

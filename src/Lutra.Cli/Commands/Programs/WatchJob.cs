@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.ComponentModel;
 using System.Text.Unicode;
+using Lutra.Abstractions;
 using Lutra.Abstractions.Documents;
 using Lutra.Abstractions.Values;
 using Lutra.Cli.Input;
@@ -21,7 +22,7 @@ internal sealed class WatchJob(ILutraClient client, string key, bool isPrefix, W
     {
         var state = await ReadAsync(supervisor.Stopping);
         if (isPrefix && state.Keys.IsEmpty)
-            ErrorOutput.Note($"The prefix {SettingNames.Quote(SettingNames.Folder(key))} has no keys yet.");
+            ErrorOutput.Note($"The prefix {SettingNames.Quote(KeyFolder.Of(key))} has no keys yet.");
         using var bursts = new ChangeBursts(client, [range]);
         for (var retrySeconds = 0; ;)
         {

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Security.Cryptography;
 using System.Text;
+using Lutra.Abstractions;
 using Lutra.Abstractions.Documents;
 using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Ranges;
@@ -24,7 +25,7 @@ internal sealed class DocumentCall(RestCall call, QueryParameters query) : IDisp
     // A document is in memory as keys, as a tree of strings and as JSON. The pool multiplies this once more.
     private const int Copies = 3;
 
-    private readonly string prefix = SettingNames.Folder(call.PrefixInPath("The prefix", query.Bytes("prefix", "prefix_base64")));
+    private readonly string prefix = KeyFolder.Of(call.PrefixInPath("The prefix", query.Bytes("prefix", "prefix_base64")));
     private Reservation? memory;
     private long bodyBytes;
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Lutra.Abstractions;
 using Lutra.Abstractions.Coordination;
 using Lutra.Keyspace.Model;
 using Lutra.Protocol.Json;
@@ -35,7 +36,7 @@ internal sealed class LockJsonFormat(HttpResponse response, int prefixBytes) : K
         // A large result is read twice.
         if (isFirst)
             entries = 0;
-        if (!LockQueue.IsEntry(found.Key[prefixBytes..], found.Lease))
+        if (!LockKeys.IsEntry(found.Key[prefixBytes..], found.Lease))
             return;
         base.Encode(part, found, isFirst: ++entries <= 2);
         if (entries == 1)

@@ -1,6 +1,7 @@
 using Lutra.Abstractions.Failures;
 using Lutra.Cli.Output;
 using Lutra.Cli.Supervision;
+using Lutra.Client.Connections;
 using Lutra.Client.Rollouts;
 
 namespace Lutra.Cli.Commands.Programs.Rollouts;
@@ -69,7 +70,7 @@ internal sealed class Replica : IAsyncDisposable
             var (settings, change) = await finder.FirstSettingsAsync(supervisor.Stopping);
             return (settings, change is null ? null : await turns.FirstAsync(change, settings, supervisor.Stopping));
         }
-        catch (LutraException failure) when (fallback is not null && SettingsFile.IsOutage(failure))
+        catch (LutraException failure) when (fallback is not null && HttpConnections.IsOutage(failure))
         {
             return (fallback.Load(failure).ToVersion(), null);
         }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Lutra.Abstractions;
 using Lutra.Abstractions.Documents;
 using Lutra.Cli.Input;
 
@@ -52,7 +53,7 @@ internal sealed class RolloutFlags
             return null;
         }
 
-        var folder = TextFormat.ToBytes(SettingNames.Folder(prefix));
+        var folder = TextFormat.ToBytes(KeyFolder.Of(prefix));
         if (settings.Any(range => range.From.Span.StartsWith(folder) || folder.AsSpan().StartsWith(range.From.Span)))
             throw JobCommand.Usage("--rollout needs a prefix apart from the settings, as in: --prefix shop/ --rollout rollouts/shop/");
         var runTime = line is null
