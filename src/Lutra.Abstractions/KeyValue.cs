@@ -1,4 +1,4 @@
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 
 namespace Lutra;
 
@@ -19,7 +19,7 @@ public sealed record KeyValue(
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Content.Hash(Key), ModRevision);
 
-    /// <summary>Key, value and revision, for logs and debuggers. <see cref="ValueExtensions.Text"/> returns the value.</summary>
+    /// <summary>Key, value and revision, for logs and debuggers. <c>Text()</c> returns the value.</summary>
     public override string ToString() =>
         $"{Content.Show(Key)} = {Content.Show(Value)} (revision {ModRevision}{(Lease == 0 ? "" : $", lease {Lease}")})";
 }

@@ -14,4 +14,7 @@ public static class LutraLimits
     /// it.
     /// </summary>
     public const int TransactionOperationsMax = 128;
+
+    /// <summary>The most keys that a tool writes as one revision: enough to replace all keys of the largest settings document.</summary>
+    internal const int AtomicWriteKeysMax = 8192;
 }

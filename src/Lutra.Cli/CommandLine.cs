@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Cli.Client;
 using Lutra.Cli.Commands.Alarms;
 using Lutra.Cli.Commands.Backup;

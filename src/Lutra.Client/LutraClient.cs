@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
-using Lutra.Abstractions.Coordination;
-using Lutra.Abstractions.Failures;
 using Lutra.Client.Grpc;
 using Lutra.Client.Login;
 using Lutra.Client.Rest;
 using Lutra.Client.Retry;
+using Lutra.Recipes.Failures;
+using Lutra.Recipes.Stores;
 using AlarmAction = Lutra.Protocol.Etcd.AlarmRequest.Types.AlarmAction;
 
 namespace Lutra.Client;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text.Json;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Client.Connections;
 using Lutra.Client.Login;
 using Lutra.Client.Rest;

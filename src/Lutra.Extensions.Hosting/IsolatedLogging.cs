@@ -1,5 +1,5 @@
+using Lutra.Abstractions.Text;
 using Lutra.Abstractions.Threading;
-using Lutra.Abstractions.Values;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 

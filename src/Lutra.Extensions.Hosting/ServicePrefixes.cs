@@ -1,5 +1,5 @@
-using Lutra.Abstractions.Coordination;
 using Lutra.Client;
+using Lutra.Recipes.Stores;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lutra.Extensions.Hosting;

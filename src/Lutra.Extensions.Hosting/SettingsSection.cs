@@ -1,5 +1,5 @@
 using System.Globalization;
-using Lutra.Abstractions;
+using Lutra.Abstractions.Text;
 using Microsoft.Extensions.Configuration;
 
 namespace Lutra.Extensions.Hosting;

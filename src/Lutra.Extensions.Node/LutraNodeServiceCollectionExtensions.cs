@@ -1,12 +1,12 @@
 using System.Globalization;
 using System.Reflection;
 using Lutra;
-using Lutra.Abstractions.Coordination;
 using Lutra.Extensions.Hosting;
 using Lutra.Extensions.Hosting.Configuration;
 using Lutra.Extensions.Hosting.Health;
 using Lutra.Extensions.Node;
 using Lutra.Node.Model.Options;
+using Lutra.Recipes.Stores;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

@@ -1,9 +1,9 @@
 using System.Text;
-using Lutra.Hosting.Following;
 using Lutra.Node.Api.Handlers;
 using Lutra.Node.Model;
 using Lutra.Node.Model.Options;
 using Lutra.Server.Port;
+using Lutra.Standby;
 
 namespace Lutra.Hosting;
 

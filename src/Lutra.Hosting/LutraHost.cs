@@ -1,11 +1,11 @@
 using Lutra.Hosting.Etcd;
-using Lutra.Hosting.Following;
 using Lutra.Node;
 using Lutra.Node.Api.Host;
 using Lutra.Node.Model.Options;
 using Lutra.Server;
 using Lutra.Server.Doctor;
 using Lutra.Server.Port;
+using Lutra.Standby;
 
 namespace Lutra.Hosting;
 

@@ -4,7 +4,7 @@ using Lutra.Cli.Commands.Transfer;
 using Lutra.Cli.Tests.BadInput;
 using Lutra.Cli.Tests.Revisions;
 using Lutra.Cli.Tests.Secrets;
-using Lutra.Server.Copies;
+using Lutra.Settings.Copies;
 
 namespace Lutra.Cli.Tests;
 

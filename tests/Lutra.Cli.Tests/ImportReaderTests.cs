@@ -1,7 +1,7 @@
 using System.IO.Compression;
 using System.Text;
 using Lutra.Cli.Input;
-using Lutra.Server.Copies;
+using Lutra.Settings.Copies;
 
 namespace Lutra.Cli.Tests;
 

@@ -1,12 +1,12 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json.Nodes;
-using Lutra.Abstractions;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Cli.Commands.Keys;
 using Lutra.Cli.Output;
 using Lutra.Cli.Tests.BadInput;
 using Lutra.Client;
+using Lutra.Recipes.Keys;
 
 namespace Lutra.Cli.Tests;
 

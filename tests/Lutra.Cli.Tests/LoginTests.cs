@@ -1,7 +1,7 @@
 using Lutra.Cli.Tests.BadInput;
 using Lutra.Cli.Tests.Bench;
-using Lutra.Hosting.Following;
 using Lutra.Node.Model.Options;
+using Lutra.Standby;
 
 namespace Lutra.Cli.Tests;
 

@@ -1,10 +1,10 @@
 using System.Text;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Client.Tokens;
-using Lutra.Hosting.Following;
 using Lutra.Node.Model.Options;
+using Lutra.Standby;
 
 namespace Lutra.Cli.Tests;
 

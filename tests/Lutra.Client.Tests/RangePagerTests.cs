@@ -1,4 +1,4 @@
-using Lutra.Abstractions;
+using Lutra.Recipes.Keys;
 
 namespace Lutra.Client.Tests;
 

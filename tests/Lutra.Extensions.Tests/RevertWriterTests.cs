@@ -1,5 +1,6 @@
 using System.Text;
 using Lutra.Abstractions.History;
+using Lutra.Recipes.History;
 
 namespace Lutra.Extensions.Tests;
 

@@ -2,7 +2,7 @@ namespace Lutra;
 
 /// <summary>
 /// The retained revisions of a store: who changed what and when, differences, undo and revert. The methods return bounded pages;
-/// <see cref="HistoryExtensions"/> enumerates them. Revisions that are not retained fail with <see cref="LutraError.Compacted"/>.
+/// <c>HistoryExtensions</c> enumerates them. Revisions that are not retained fail with <see cref="LutraError.Compacted"/>.
 /// </summary>
 public interface ILutraHistory
 {

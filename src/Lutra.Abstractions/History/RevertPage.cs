@@ -1,5 +1,3 @@
-using Lutra.Abstractions.Transactions;
-
 namespace Lutra.Abstractions.History;
 
 /// <summary>Measures a page of an undo or a revert, which ends where its writes would no longer fit in one request.</summary>
@@ -18,7 +16,7 @@ internal sealed class RevertPage
         // The request has the key in a compare and in a write. The values that it replaces take only memory.
         var request = requestBytes + (2L * difference.Key.Length) + (difference.Before?.Value.Length ?? 0) + OverheadBytes;
         var replaced = replacedBytes + (difference.After?.Value.Length ?? 0);
-        if (keys == AtomicWrite.KeysMax || (keys > 0 && Math.Max(request, replaced) > BytesMax))
+        if (keys == LutraLimits.AtomicWriteKeysMax || (keys > 0 && Math.Max(request, replaced) > BytesMax))
             return false;
         (keys, requestBytes, replacedBytes) = (keys + 1, request, replaced);
         return true;

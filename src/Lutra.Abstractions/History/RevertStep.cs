@@ -1,3 +1,5 @@
+using Lutra.Abstractions.Keys;
+
 namespace Lutra.Abstractions.History;
 
 /// <summary>What a revert or an undo does with one key.</summary>

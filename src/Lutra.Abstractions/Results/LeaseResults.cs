@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 
 namespace Lutra;
 

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 
 namespace Lutra;
 

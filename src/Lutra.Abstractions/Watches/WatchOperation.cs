@@ -1,4 +1,3 @@
-using Lutra.Abstractions.Failures;
 using Lutra.Abstractions.Watches;
 
 namespace Lutra;
@@ -32,5 +31,5 @@ public sealed record WatchOperation(
     internal ProgressRequests? ProgressRequests { get; init; }
 
     /// <summary>Takes the outcomes of the attempts to resume the watch. Null: it is reported with the client's other watches.</summary>
-    internal Attempts? Attempts { get; init; }
+    internal IAttempts? Attempts { get; init; }
 }

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text;
-using Lutra.Abstractions;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
+using Lutra.Recipes.Keys;
 
 namespace Lutra.Cli.Client;
 

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Lutra.Abstractions.Documents;
+using Lutra.Settings.Review;
 
 namespace Lutra.Cli.Documents;
 

@@ -1,11 +1,11 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Unicode;
-using Lutra.Abstractions.Documents;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Server.Copies;
+using Lutra.Settings.Copies;
+using Lutra.Settings.Documents;
 
 namespace Lutra.Cli.Documents;
 

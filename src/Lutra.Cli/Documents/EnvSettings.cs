@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Lutra.Abstractions.Documents;
+using Lutra.Settings.Documents;
 
 namespace Lutra.Cli.Documents;
 

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Lutra.Extensions.Hosting.Secrets;
+using Lutra.Settings.Secrets;
 
 namespace Lutra.Cli.Documents;
 

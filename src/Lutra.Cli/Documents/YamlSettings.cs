@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Lutra.Abstractions.Documents;
 using Lutra.Cli.Output;
+using Lutra.Settings.Documents;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 

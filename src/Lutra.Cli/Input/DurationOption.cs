@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using Lutra.Abstractions;
+using Lutra.Abstractions.Text;
 using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Input;

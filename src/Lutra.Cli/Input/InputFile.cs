@@ -1,6 +1,6 @@
 using System.IO.Compression;
 using System.Text;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Input;

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Input;

@@ -1,7 +1,7 @@
 using System.Text;
-using Lutra.Abstractions.Documents;
-using Lutra.Abstractions.Values;
-using Lutra.Server.Diffs;
+using Lutra.Abstractions.Text;
+using Lutra.Settings.Diffs;
+using Lutra.Settings.Documents;
 
 namespace Lutra.Cli.Output;
 

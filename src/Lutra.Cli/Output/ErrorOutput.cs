@@ -1,4 +1,4 @@
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Server.Logging;
 using Microsoft.Extensions.Logging;
 using Spectre.Console;

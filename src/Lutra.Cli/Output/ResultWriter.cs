@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Spectre.Console;
 
 namespace Lutra.Cli.Output;

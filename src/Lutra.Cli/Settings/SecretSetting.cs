@@ -1,4 +1,4 @@
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Node.Model.Options;
 
 namespace Lutra.Cli.Settings;

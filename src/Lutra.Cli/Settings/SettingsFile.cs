@@ -1,4 +1,4 @@
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Cli.Input;
 
 namespace Lutra.Cli.Settings;

@@ -8,7 +8,7 @@ namespace Lutra.Client.Rest;
 /// </summary>
 internal static class CutPage
 {
-    /// <summary>Four times what <see cref="Abstractions.RangePager"/> aims at, which leaves room for JSON.</summary>
+    /// <summary>Four times what <c>RangePager</c> aims at, which leaves room for JSON.</summary>
     public const int Bytes = 8 * 1024 * 1024;
 
     // The page is an object, whose last array has the keys.

@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
-using Lutra.Abstractions.Coordination;
 using Lutra.Protocol.Operators;
+using Lutra.Recipes.Stores;
 
 namespace Lutra.Client.Rest;
 

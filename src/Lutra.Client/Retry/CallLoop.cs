@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
-using Lutra.Abstractions.Diagnostics;
 using Lutra.Client.Connections;
 using Lutra.Client.Login;
+using Lutra.Recipes.Diagnostics;
 
 namespace Lutra.Client.Retry;
 

@@ -1,4 +1,5 @@
 using Lutra.Abstractions.History;
+using Lutra.Recipes.History;
 
 namespace Lutra.Client.Retry;
 

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
-using Lutra.Abstractions.Failures;
 using Lutra.Client.Login;
+using Lutra.Recipes.Failures;
 
 namespace Lutra.Client.Retry;
 

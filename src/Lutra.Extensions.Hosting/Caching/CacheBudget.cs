@@ -1,5 +1,5 @@
-using Lutra.Abstractions.Coordination;
-using Lutra.Abstractions.Diagnostics;
+using Lutra.Recipes.Diagnostics;
+using Lutra.Recipes.Stores;
 using Microsoft.Extensions.Logging;
 
 namespace Lutra.Extensions.Hosting.Caching;

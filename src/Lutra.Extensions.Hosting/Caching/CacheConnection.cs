@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
-using Lutra.Abstractions.Coordination;
-using Lutra.Abstractions.Diagnostics;
+using Lutra.Recipes.Diagnostics;
+using Lutra.Recipes.Stores;
 using Microsoft.Extensions.Logging;
 
 namespace Lutra.Extensions.Hosting.Caching;

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Lutra.Abstractions;
+using Lutra.Recipes.Keys;
 
 namespace Lutra.Extensions.Hosting.Caching;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
-using Lutra.Abstractions.Coordination;
-using Lutra.Abstractions.Diagnostics;
+using Lutra.Recipes.Diagnostics;
+using Lutra.Recipes.Stores;
 
 namespace Lutra.Extensions.Hosting.Caching;
 

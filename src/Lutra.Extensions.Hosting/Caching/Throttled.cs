@@ -1,4 +1,4 @@
-using Lutra.Abstractions.Diagnostics;
+using Lutra.Recipes.Diagnostics;
 
 namespace Lutra.Extensions.Hosting.Caching;
 

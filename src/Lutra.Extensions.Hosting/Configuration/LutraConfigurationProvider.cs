@@ -1,10 +1,10 @@
-using Lutra.Abstractions.Coordination;
-using Lutra.Abstractions.Documents;
-using Lutra.Abstractions.Failures;
 using Lutra.Abstractions.Threading;
 using Lutra.Client.Connections;
-using Lutra.Client.Rollouts;
-using Lutra.Extensions.Hosting.Secrets;
+using Lutra.Recipes.Failures;
+using Lutra.Recipes.Stores;
+using Lutra.Settings.Documents;
+using Lutra.Settings.Rollouts;
+using Lutra.Settings.Secrets;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 

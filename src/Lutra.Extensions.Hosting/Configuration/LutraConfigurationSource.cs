@@ -1,5 +1,4 @@
-using Lutra.Abstractions;
-using Lutra.Abstractions.Documents;
+using Lutra.Abstractions.Keys;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 

@@ -1,4 +1,4 @@
-using Lutra.Abstractions.Documents;
+using Lutra.Settings.Documents;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;

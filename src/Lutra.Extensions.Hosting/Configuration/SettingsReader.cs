@@ -1,10 +1,10 @@
 using System.Text;
-using Lutra.Abstractions;
-using Lutra.Abstractions.Coordination;
-using Lutra.Abstractions.Documents;
-using Lutra.Abstractions.Failures;
-using Lutra.Abstractions.Watches;
-using Lutra.Client.Rollouts;
+using Lutra.Recipes.Failures;
+using Lutra.Recipes.Keys;
+using Lutra.Recipes.Stores;
+using Lutra.Recipes.Views;
+using Lutra.Settings.Documents;
+using Lutra.Settings.Rollouts;
 
 namespace Lutra.Extensions.Hosting.Configuration;
 

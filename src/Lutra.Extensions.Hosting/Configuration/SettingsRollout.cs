@@ -1,8 +1,8 @@
 using System.Threading.Channels;
-using Lutra.Abstractions.Diagnostics;
-using Lutra.Abstractions.Failures;
-using Lutra.Abstractions.Watches;
-using Lutra.Client.Rollouts;
+using Lutra.Recipes.Diagnostics;
+using Lutra.Recipes.Failures;
+using Lutra.Recipes.Views;
+using Lutra.Settings.Rollouts;
 
 namespace Lutra.Extensions.Hosting.Configuration;
 

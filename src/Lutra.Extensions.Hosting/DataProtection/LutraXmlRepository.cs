@@ -1,6 +1,6 @@
 using System.Xml;
 using System.Xml.Linq;
-using Lutra.Abstractions.Watches;
+using Lutra.Recipes.Views;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.AspNetCore.DataProtection.Repositories;
 

@@ -1,6 +1,7 @@
 using System.Text;
-using Lutra.Abstractions.Failures;
 using Lutra.Extensions.Hosting.StateMachines;
+using Lutra.Recipes.Failures;
+using Lutra.Recipes.Stores;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Lutra.Extensions.Hosting.Health;

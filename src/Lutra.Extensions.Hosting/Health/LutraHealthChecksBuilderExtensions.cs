@@ -1,10 +1,10 @@
 using Lutra;
-using Lutra.Abstractions.Failures;
 using Lutra.Extensions.Hosting;
 using Lutra.Extensions.Hosting.Configuration;
 using Lutra.Extensions.Hosting.Health;
 using Lutra.Extensions.Hosting.Leaders;
 using Lutra.Extensions.Hosting.StateMachines;
+using Lutra.Recipes.Failures;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 

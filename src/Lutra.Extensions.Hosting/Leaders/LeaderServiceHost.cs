@@ -1,4 +1,4 @@
-using Lutra.Abstractions.Failures;
+using Lutra.Recipes.Failures;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using Lutra.Abstractions.Transactions;
+using Lutra.Recipes.Transactions;
 
 namespace Lutra.Extensions.Hosting.Scheduling;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using Lutra.Abstractions.Diagnostics;
 using Lutra.Abstractions.Threading;
 using Lutra.Extensions.Hosting.Leaders;
+using Lutra.Recipes.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using Lutra.Abstractions.StateMachines.Copy;
-using Lutra.Abstractions.StateMachines.Writing;
+using Lutra.Recipes.StateMachines.Copy;
+using Lutra.Recipes.StateMachines.Writing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Keyspace.Model;
 using Lutra.Node.Watches;
 

@@ -1,6 +1,4 @@
 using System.Collections.Immutable;
-using Lutra.Abstractions.Coordination;
-using Lutra.Abstractions.Failures;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Model;
 using Lutra.Node;
@@ -12,6 +10,8 @@ using Lutra.Node.Model;
 using Lutra.Node.Model.Options;
 using Lutra.Node.Model.Reports;
 using Lutra.Node.Platform;
+using Lutra.Recipes.Failures;
+using Lutra.Recipes.Stores;
 using Lutra.Tls;
 
 namespace Lutra;

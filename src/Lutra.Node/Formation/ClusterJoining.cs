@@ -1,4 +1,4 @@
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Node.Model;
 using Lutra.Node.Model.Options;
 using Lutra.Node.Peers.Messages;

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Node.Model;
 using Lutra.Node.Model.Options;
 using Lutra.Node.Peers.Frames;

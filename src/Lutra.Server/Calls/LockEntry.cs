@@ -1,4 +1,4 @@
-using Lutra.Abstractions.Transactions;
+using Lutra.Recipes.Transactions;
 
 namespace Lutra.Server.Calls;
 

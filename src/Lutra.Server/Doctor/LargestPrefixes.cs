@@ -1,5 +1,5 @@
+using Lutra.Abstractions.Text;
 using Lutra.Abstractions.Threading;
-using Lutra.Abstractions.Values;
 using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Reads;
 using Lutra.Node.Api.Results;

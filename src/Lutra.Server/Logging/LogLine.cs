@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Microsoft.Extensions.Logging;
 
 namespace Lutra.Server.Logging;

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 
 namespace Lutra.Server.Logging;
 

@@ -1,4 +1,4 @@
-using Lutra.Abstractions;
+using Lutra.Abstractions.Text;
 
 namespace Lutra.Server.Options;
 

@@ -10,7 +10,7 @@ using Lutra.Server.Calls.Errors;
 using Lutra.Server.Logging;
 using Lutra.Server.Metrics;
 using Lutra.Server.Rest.Health;
-using Lutra.Server.Rest.OlderClients;
+using Lutra.Server.Rest.Kv;
 using Lutra.Server.Rest.Peers;
 using Lutra.Server.Rest.Replies;
 using Lutra.Server.Transport.Tls;

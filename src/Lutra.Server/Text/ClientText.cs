@@ -1,4 +1,4 @@
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 
 namespace Lutra.Server.Text;
 

@@ -4,9 +4,9 @@ using Lutra.Keyspace.Model;
 using Lutra.Node.Model.Options;
 using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
-using Lutra.Server.Diffs;
 using Lutra.Server.Rest;
 using Lutra.Server.Transport.Tls;
+using Lutra.Settings.Diffs;
 
 namespace Lutra.Server.WebConsole;
 

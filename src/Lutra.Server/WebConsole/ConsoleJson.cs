@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
-using Lutra.Abstractions.Documents;
-using Lutra.Server.Copies;
-using Lutra.Server.Diffs;
+using Lutra.Settings.Copies;
+using Lutra.Settings.Diffs;
+using Lutra.Settings.Review;
 
 namespace Lutra.Server.WebConsole;
 

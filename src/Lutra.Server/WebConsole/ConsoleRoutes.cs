@@ -4,10 +4,10 @@ using Lutra.Protocol.Http;
 using Lutra.Protocol.Json;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
-using Lutra.Server.Diffs;
 using Lutra.Server.Doctor;
 using Lutra.Server.Rest;
 using Lutra.Server.Rest.Requests;
+using Lutra.Settings.Review;
 
 namespace Lutra.Server.WebConsole;
 

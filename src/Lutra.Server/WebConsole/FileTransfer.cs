@@ -1,12 +1,12 @@
 using System.Buffers;
 using System.Text;
-using Lutra.Abstractions;
-using Lutra.Abstractions.Documents;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
+using Lutra.Recipes.Keys;
 using Lutra.Server.Calls.Errors;
-using Lutra.Server.Copies;
 using Lutra.Server.Rest;
 using Lutra.Server.Rest.Requests;
+using Lutra.Settings.Copies;
+using Lutra.Settings.Documents;
 
 namespace Lutra.Server.WebConsole;
 

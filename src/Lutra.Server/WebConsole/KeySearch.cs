@@ -1,8 +1,8 @@
-using Lutra.Abstractions;
+using Lutra.Recipes.Keys;
 using Lutra.Server.Calls.Errors;
-using Lutra.Server.Diffs;
 using Lutra.Server.Rest;
 using Lutra.Server.Rest.Requests;
+using Lutra.Settings.Diffs;
 
 namespace Lutra.Server.WebConsole;
 

@@ -1,14 +1,15 @@
-using Lutra.Abstractions.Documents;
-using Lutra.Abstractions.Transactions;
 using Lutra.Protocol.History;
 using Lutra.Protocol.Http;
 using Lutra.Protocol.Json;
+using Lutra.Recipes.Transactions;
 using Lutra.Server.Calls.Errors;
-using Lutra.Server.Copies;
-using Lutra.Server.Diffs;
 using Lutra.Server.Rest;
 using Lutra.Server.Rest.Config;
 using Lutra.Server.Rest.Requests;
+using Lutra.Settings.Copies;
+using Lutra.Settings.Diffs;
+using Lutra.Settings.Documents;
+using Lutra.Settings.Review;
 using Microsoft.AspNetCore.Http;
 
 namespace Lutra.Server.WebConsole;
@@ -90,8 +91,8 @@ internal static class KeyTransfer
     {
         call.RequireNoQuery();
         var keys = await JsonBody.ReadAsync(call, static (body, _) => body, ConsoleJson.Default.ImportedKeyArray);
-        if (keys.Length is 0 or > AtomicWrite.KeysMax || keys.Any(each => each is not { Key.Length: > 0 }))
-            throw new RefusedException(Problem.Malformed($"A batch must have 1 to {AtomicWrite.KeysMax} keys, none of them empty."));
+        if (keys.Length is 0 or > LutraLimits.AtomicWriteKeysMax || keys.Any(each => each is not { Key.Length: > 0 }))
+            throw new RefusedException(Problem.Malformed($"A batch must have 1 to {LutraLimits.AtomicWriteKeysMax} keys, none of them empty."));
         Reply(call, await ImportedKey.TryWriteAsync(call.Node, keys, call.Aborted));
     }
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Lutra.Abstractions;
-using Lutra.Abstractions.Coordination;
+using Lutra.Abstractions.Keys;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest;
 

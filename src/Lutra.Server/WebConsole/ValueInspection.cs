@@ -1,10 +1,11 @@
 using System.Buffers;
 using System.Text;
-using Lutra.Abstractions.Documents;
 using Lutra.Server.Calls.Errors;
-using Lutra.Server.Diffs;
 using Lutra.Server.Rest;
 using Lutra.Server.Rest.Requests;
+using Lutra.Settings.Diffs;
+using Lutra.Settings.Documents;
+using Lutra.Settings.Review;
 
 namespace Lutra.Server.WebConsole;
 

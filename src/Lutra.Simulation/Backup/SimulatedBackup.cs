@@ -4,7 +4,7 @@ using Lutra.Node.Backup.Reading;
 using Lutra.Node.Backup.Writing;
 using Lutra.Node.Replica.Context;
 using Lutra.Node.Replica.Loop;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Scheduling;
 
 namespace Lutra.Simulation.Backup;
 

@@ -1,6 +1,6 @@
 using Lutra.Raft;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Simulation.Network;
-using Lutra.Simulation.Scheduling;
 
 namespace Lutra.Simulation.Cluster;
 

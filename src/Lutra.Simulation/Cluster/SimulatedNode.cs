@@ -6,10 +6,10 @@ using Lutra.Node.Replica.Context;
 using Lutra.Node.Replica.Loop;
 using Lutra.Raft;
 using Lutra.Simulation.Backup;
-using Lutra.Simulation.Disk;
+using Lutra.Simulation.Machine.Disk;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Simulation.Network;
 using Lutra.Simulation.Recording;
-using Lutra.Simulation.Scheduling;
 
 namespace Lutra.Simulation.Cluster;
 

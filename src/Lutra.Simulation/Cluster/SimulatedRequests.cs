@@ -10,8 +10,8 @@ using Lutra.Node.Peers.Messages;
 using Lutra.Node.Replica.Inputs;
 using Lutra.Node.Replica.Loop;
 using Lutra.Raft;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Simulation.Recording;
-using Lutra.Simulation.Scheduling;
 using Lutra.Storage.Files;
 
 namespace Lutra.Simulation.Cluster;

@@ -1,7 +1,7 @@
 using Lutra.Keyspace.Ranges;
 using Lutra.Keyspace.Reads;
 using Lutra.Node.Api.Handlers;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Scheduling;
 
 namespace Lutra.Simulation.Cluster;
 

@@ -1,7 +1,7 @@
 using Lutra.Keyspace.Commands;
-using Lutra.Keyspace.Following;
 using Lutra.Keyspace.Model;
 using Lutra.Raft;
+using Lutra.Standby.Takeover;
 
 namespace Lutra.Simulation.Coverage;
 

@@ -1,5 +1,5 @@
 using Lutra.Abstractions;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Scheduling;
 
 namespace Lutra.Simulation.Network;
 

@@ -1,5 +1,5 @@
 using Lutra.Node.Peers.Links;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Scheduling;
 
 namespace Lutra.Simulation.Network;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Simulation.Runs.Faults;
 using Lutra.Simulation.Runs.Mistakes;
-using Lutra.Simulation.Scheduling;
 using Lutra.Simulation.Workloads;
 
 namespace Lutra.Simulation.Runs;

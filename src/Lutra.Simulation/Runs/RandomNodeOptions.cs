@@ -1,6 +1,6 @@
 using Lutra.Node.Model.Options;
 using Lutra.Raft;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Storage.Log;
 using Lutra.Storage.Tables;
 

@@ -1,5 +1,6 @@
 using Lutra.Raft;
 using Lutra.Simulation.Cluster;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Simulation.Recording;
 using Lutra.Simulation.Runs.Faults;
 using Lutra.Simulation.Runs.Invariants;
@@ -37,8 +38,8 @@ internal sealed class SimulationRun
     private SimulationRun(Scenario scenario, RunRecording? recording)
     {
         this.scenario = scenario;
-        var options = new Random(Scheduling.StreamSeed.For(scenario.Seed, "options"));
-        var priorities = new Random(Scheduling.StreamSeed.For(scenario.Seed, "priorities"));
+        var options = new Random(StreamSeed.For(scenario.Seed, "options"));
+        var priorities = new Random(StreamSeed.For(scenario.Seed, "priorities"));
         var priorityMax = priorities.Next(4) == 0 ? 1 : 0;
         LutraNodeOptions? drawn = null;
         cluster = new SimulatedCluster(scenario.Seed, scenario.Voters, given =>

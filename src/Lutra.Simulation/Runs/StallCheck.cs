@@ -1,5 +1,6 @@
 using Lutra.Raft;
 using Lutra.Simulation.Cluster;
+using Lutra.Simulation.Machine.Disk;
 using Lutra.Simulation.Runs.Invariants;
 
 namespace Lutra.Simulation.Runs;
@@ -58,7 +59,7 @@ internal sealed class StallCheck(SimulatedCluster cluster, Supervisor supervisor
 
     private bool IsGood(SimulatedNode node) =>
         node.IsUp && !node.IsPaused && !supervisor.IsMarkedSlow(node) && supervisor.IsSound(node) && node.Process!.ClockRate == 1 && !node.Disk.Faults.StallSyncs
-        && node.Disk.Faults is { QuotaBytes: null, IsReadOnly: false } && node.Disk.LatencyMax <= Disk.SimulatedDisk.DefaultLatency;
+        && node.Disk.Faults is { QuotaBytes: null, IsReadOnly: false } && node.Disk.LatencyMax <= SimulatedDisk.DefaultLatency;
 
     private bool CanTalk(SimulatedNode one, SimulatedNode other) => CanHear(one.Host, other.Host) && CanHear(other.Host, one.Host);
 

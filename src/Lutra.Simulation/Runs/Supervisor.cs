@@ -1,9 +1,9 @@
 using Lutra.Node.Replica.Context;
 using Lutra.Raft;
 using Lutra.Simulation.Cluster;
-using Lutra.Simulation.Disk;
+using Lutra.Simulation.Machine.Disk;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Simulation.Runs.Faults;
-using Lutra.Simulation.Scheduling;
 using Lutra.Storage.Files;
 
 namespace Lutra.Simulation.Runs;

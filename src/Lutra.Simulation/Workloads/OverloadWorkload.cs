@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using Lutra.Keyspace.Commands;
 using Lutra.Simulation.Cluster;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Simulation.Workloads.Quota;
 
 namespace Lutra.Simulation.Workloads;

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Simulation.Workloads.Backups;
 using Lutra.Simulation.Workloads.Kubernetes;
 using Lutra.Simulation.Workloads.Permissions;

@@ -11,6 +11,7 @@ public sealed class LayerTests
     [InlineData("Node", "Lutra.Node")]
     [InlineData("Server", "Lutra.Server")]
     [InlineData("Hosting", "Lutra.Hosting")]
+    [InlineData("Standby", "Lutra.Standby")]
     [InlineData("Cli", "lutra")]
     [InlineData("Client", "Lutra.Client")]
     public void No_reference_between_folders_points_up(string project, string assembly)
@@ -38,6 +39,13 @@ public sealed class LayerTests
 
         static string NameOf(string file) => Path.GetFileNameWithoutExtension(file)[ProjectSource.Prefix.Length..];
     }
+
+    [Fact]
+    public void No_project_compiles_a_file_of_another() => Assert.Empty(
+        from folder in Directory.EnumerateDirectories(ProjectSource.Src)
+        from file in Directory.EnumerateFiles(folder, "*.csproj")
+        where XDocument.Load(file).Descendants("Compile").Any(item => item.Attribute("Include") is not null)
+        select file);
 
     [Fact]
     public void The_namespace_of_a_file_without_public_types_is_its_folder() => Assert.Empty(

@@ -1,6 +1,6 @@
 using Lutra.Cli.Tests.BadInput;
 using Lutra.Cli.Tests.Secrets;
-using Lutra.Server.Copies;
+using Lutra.Settings.Copies;
 
 namespace Lutra.Cli.Tests.Changes;
 

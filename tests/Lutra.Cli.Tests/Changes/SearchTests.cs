@@ -1,5 +1,5 @@
 using Lutra.Cli.Tests.BadInput;
-using Lutra.Server.Diffs;
+using Lutra.Settings.Diffs;
 
 namespace Lutra.Cli.Tests.Changes;
 

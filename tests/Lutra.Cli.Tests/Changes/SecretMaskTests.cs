@@ -1,6 +1,6 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
-using Lutra.Server.Diffs;
+using Lutra.Settings.Diffs;
 
 namespace Lutra.Cli.Tests.Changes;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using Lutra.Cli.Output;
-using Lutra.Server.Diffs;
+using Lutra.Settings.Diffs;
 
 namespace Lutra.Cli.Tests.Changes;
 

@@ -1,6 +1,6 @@
 using Lutra.Cli.Commands.Programs;
 using Lutra.Cli.Tests.BadInput;
-using Lutra.Extensions.Hosting.Secrets;
+using Lutra.Settings.Secrets;
 
 namespace Lutra.Cli.Tests.Editing;
 

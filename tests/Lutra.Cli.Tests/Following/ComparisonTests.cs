@@ -1,5 +1,5 @@
-using Lutra.Hosting.Following;
 using Lutra.Node.Model.Options;
+using Lutra.Standby;
 using V3 = Lutra.Protocol.Etcd;
 
 namespace Lutra.Cli.Tests.Following;

@@ -1,11 +1,11 @@
 using Google.Protobuf;
 using Lutra.Client.Grpc;
-using Lutra.Hosting.Following;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Model;
 using Lutra.Node.Model.Options;
 using Lutra.Node.Model.Reports;
 using Lutra.Server.Tls;
+using Lutra.Standby;
 using Lutra.Tls;
 using V3 = Lutra.Protocol.Etcd;
 

@@ -2,7 +2,7 @@ using Lutra.Cli.Commands.Programs;
 using Lutra.Cli.Commands.Programs.Rollouts;
 using Lutra.Cli.Output;
 using Lutra.Cli.Supervision;
-using Lutra.Extensions.Hosting.Secrets;
+using Lutra.Settings.Secrets;
 
 namespace Lutra.Cli.Tests.Rollouts;
 

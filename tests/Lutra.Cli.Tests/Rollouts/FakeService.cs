@@ -1,6 +1,6 @@
 using Lutra.Cli.Commands.Programs.Rollouts;
 using Lutra.Cli.Output;
-using Lutra.Client.Rollouts;
+using Lutra.Settings.Rollouts;
 
 namespace Lutra.Cli.Tests.Rollouts;
 

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using Lutra.Client.Rollouts;
+using Lutra.Settings.Rollouts;
 
 namespace Lutra.Cli.Tests.Rollouts;
 

@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Lutra.Extensions.Hosting.Secrets;
+using Lutra.Settings.Secrets;
 
 namespace Lutra.Cli.Tests.Secrets;
 

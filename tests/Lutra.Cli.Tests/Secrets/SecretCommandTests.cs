@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Lutra.Abstractions.Documents;
 using Lutra.Cli.Commands.Secrets;
 using Lutra.Cli.Tests.BadInput;
+using Lutra.Settings.Documents;
 
 namespace Lutra.Cli.Tests.Secrets;
 

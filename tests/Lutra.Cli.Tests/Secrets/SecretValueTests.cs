@@ -1,5 +1,5 @@
-using Lutra.Abstractions.Documents;
-using Lutra.Extensions.Hosting.Secrets;
+using Lutra.Settings.Documents;
+using Lutra.Settings.Secrets;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 

@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
-using Lutra.Abstractions.Failures;
 using Lutra.Client;
 using Lutra.Extensions.Tests.Support;
+using Lutra.Recipes.Failures;
+using Lutra.Recipes.Stores;
 using Lutra.Server;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;

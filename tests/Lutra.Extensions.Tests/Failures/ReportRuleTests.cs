@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Lutra.Abstractions.Failures;
+using Lutra.Recipes.Failures;
 
 namespace Lutra.Extensions.Tests.Failures;
 

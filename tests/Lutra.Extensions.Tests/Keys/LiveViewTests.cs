@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using Lutra.Abstractions.Views;
 using Lutra.Extensions.Tests.Support;
+using Lutra.Recipes.Views;
 
 namespace Lutra.Extensions.Tests.Keys;
 

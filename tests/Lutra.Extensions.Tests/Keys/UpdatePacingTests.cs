@@ -1,5 +1,5 @@
-using Lutra.Abstractions.Updates;
 using Lutra.Extensions.Tests.Support;
+using Lutra.Recipes.Updates;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Lutra.Extensions.Tests.Keys;

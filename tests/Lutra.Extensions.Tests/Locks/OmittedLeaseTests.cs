@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using Lutra.Abstractions.Coordination;
 using Lutra.Extensions.Tests.Support;
+using Lutra.Recipes.Locks;
 
 namespace Lutra.Extensions.Tests.Locks;
 

@@ -15,6 +15,8 @@ public sealed class SupportedApiTests
     [InlineData("Lutra.Storage", "")]
     [InlineData("Lutra.Protocol", "")]
     [InlineData("Lutra.Hosting", "")]
+    [InlineData("Lutra.Standby", "")]
+    [InlineData("Lutra.Settings.Secrets", "")]
     public void Only_the_supported_types_are_public(string assembly, string supported) => Assert.Equal(
         supported, string.Join(' ', Assembly.Load(assembly).GetExportedTypes().Select(type => type.Name).Order(StringComparer.Ordinal)));
 }

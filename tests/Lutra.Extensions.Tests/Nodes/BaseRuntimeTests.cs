@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Lutra.Extensions.Tests.Nodes;
 
-/// <summary>A worker has no ASP.NET Core, although the package contains the server.</summary>
+/// <summary>A worker has no ASP.NET Core, although it gets the assembly of the server.</summary>
 public sealed class BaseRuntimeTests(RunningStore source) : IClassFixture<RunningStore>, IDisposable
 {
     private readonly string folder = Directory.CreateTempSubdirectory("lutra-worker-").FullName;

@@ -1,5 +1,5 @@
-using Lutra.Client.Rollouts;
 using Lutra.Extensions.Tests.Support;
+using Lutra.Settings.Rollouts;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using Lutra.Abstractions.StateMachines.Log;
 using Lutra.Extensions.Tests.Support;
+using Lutra.Recipes.StateMachines.Log;
 
 namespace Lutra.Extensions.Tests.StateMachines;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Lutra.Abstractions.StateMachines.Copy;
 using Lutra.Extensions.Tests.Support;
+using Lutra.Recipes.StateMachines.Copy;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using static Lutra.Extensions.Tests.StateMachines.HallHost;
 

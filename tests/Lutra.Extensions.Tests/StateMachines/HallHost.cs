@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using Lutra.Abstractions.StateMachines.Copy;
 using Lutra.Extensions.Tests.Support;
+using Lutra.Recipes.StateMachines.Copy;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
-using Lutra.Abstractions.StateMachines.Log;
 using Lutra.Extensions.Tests.Support;
+using Lutra.Recipes.StateMachines.Log;
 
 namespace Lutra.Extensions.Tests.StateMachines;
 

@@ -1,5 +1,5 @@
-using Lutra.Abstractions.StateMachines.Log;
 using Lutra.Extensions.Tests.Support;
+using Lutra.Recipes.StateMachines.Log;
 
 namespace Lutra.Extensions.Tests.StateMachines;
 

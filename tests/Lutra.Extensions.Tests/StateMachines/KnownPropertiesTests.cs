@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Lutra.Abstractions.StateMachines.Json;
+using Lutra.Recipes.StateMachines.Json;
 
 namespace Lutra.Extensions.Tests.StateMachines;
 

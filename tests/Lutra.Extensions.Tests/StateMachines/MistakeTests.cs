@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json.Serialization;
-using Lutra.Abstractions.StateMachines.Json;
-using Lutra.Abstractions.StateMachines.Log;
+using Lutra.Recipes.StateMachines.Json;
+using Lutra.Recipes.StateMachines.Log;
 
 namespace Lutra.Extensions.Tests.StateMachines;
 

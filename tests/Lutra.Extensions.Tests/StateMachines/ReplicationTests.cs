@@ -1,6 +1,6 @@
-using Lutra.Abstractions.StateMachines.Json;
 using Lutra.Extensions.Tests.Keys;
 using Lutra.Extensions.Tests.Support;
+using Lutra.Recipes.StateMachines.Json;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Lutra.Extensions.Tests.StateMachines;

@@ -1,6 +1,6 @@
-using Lutra.Abstractions.StateMachines.Copy;
-using Lutra.Abstractions.StateMachines.Log;
 using Lutra.Extensions.Tests.Support;
+using Lutra.Recipes.StateMachines.Copy;
+using Lutra.Recipes.StateMachines.Log;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using static Lutra.Extensions.Tests.StateMachines.HallHost;
 

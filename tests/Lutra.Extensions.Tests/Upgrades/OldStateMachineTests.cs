@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using Lutra.Abstractions.StateMachines.Log;
+using Lutra.Recipes.StateMachines.Log;
 
 namespace Lutra.Extensions.Tests.Upgrades;
 

@@ -1,6 +1,6 @@
 using System.Text;
-using Lutra.Abstractions.Documents;
 using Lutra.Cli.Documents;
+using Lutra.Settings.Documents;
 
 namespace Lutra.Fuzz.Targets;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Lutra.Server.Copies;
+using Lutra.Settings.Copies;
 
 namespace Lutra.Fuzz.Targets;
 

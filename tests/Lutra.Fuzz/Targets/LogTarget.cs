@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using Lutra.Raft;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Storage.Checksums;
 using Lutra.Storage.Files;
 using Lutra.Storage.Log;

@@ -3,8 +3,8 @@ using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Ranges;
 using Lutra.Keyspace.Store;
 using Lutra.Raft;
-using Lutra.Simulation.Disk;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Disk;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace.Tests;

@@ -1,6 +1,6 @@
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Tests.Model;
-using Lutra.Simulation.Disk;
+using Lutra.Simulation.Machine.Disk;
 
 namespace Lutra.Keyspace.Tests;
 

@@ -1,8 +1,8 @@
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Snapshots;
 using Lutra.Raft;
-using Lutra.Simulation.Disk;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Disk;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Storage.Files;
 
 namespace Lutra.Keyspace.Tests.Snapshots;

@@ -5,8 +5,8 @@ using Lutra.Keyspace.Store;
 using Lutra.Node.Model.Reports;
 using Lutra.Node.Replica.Apply;
 using Lutra.Raft;
-using Lutra.Simulation.Disk;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Disk;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Storage.Tables;
 
 namespace Lutra.Node.Tests.Auth;

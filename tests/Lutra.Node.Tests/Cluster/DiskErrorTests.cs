@@ -1,5 +1,5 @@
 using Lutra.Simulation.Cluster;
-using Lutra.Simulation.Disk;
+using Lutra.Simulation.Machine.Disk;
 using Lutra.Storage.Files;
 using static Lutra.Node.Tests.Cluster.Requests;
 

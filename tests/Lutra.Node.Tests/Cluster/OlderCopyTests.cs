@@ -3,7 +3,7 @@ using Lutra.Node.Formation.Identity;
 using Lutra.Node.Model.Reports;
 using Lutra.Node.Tests.Members;
 using Lutra.Simulation.Cluster;
-using Lutra.Simulation.Disk;
+using Lutra.Simulation.Machine.Disk;
 using static Lutra.Node.Tests.Cluster.Requests;
 
 namespace Lutra.Node.Tests.Cluster;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Lutra.Keyspace.Commands;
 using Lutra.Simulation.Cluster;
-using Lutra.Simulation.Disk;
+using Lutra.Simulation.Machine.Disk;
 using static Lutra.Node.Tests.Cluster.Requests;
 
 namespace Lutra.Node.Tests.Cluster;

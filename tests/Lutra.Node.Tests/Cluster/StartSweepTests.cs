@@ -1,4 +1,4 @@
-using Lutra.Simulation.Disk;
+using Lutra.Simulation.Machine.Disk;
 using static Lutra.Node.Tests.Cluster.Requests;
 
 namespace Lutra.Node.Tests.Cluster;

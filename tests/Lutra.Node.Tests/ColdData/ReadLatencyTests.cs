@@ -1,4 +1,4 @@
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Storage.Tables;
 using Lutra.Storage.Tables.Ahead;
 

@@ -1,7 +1,7 @@
 using Lutra.Keyspace.Snapshots.Etcd;
 using Lutra.Node.Api.Handlers;
 using Lutra.Simulation.Cluster;
-using Lutra.Simulation.Disk;
+using Lutra.Simulation.Machine.Disk;
 using static Lutra.Node.Tests.Cluster.Requests;
 
 namespace Lutra.Node.Tests.Following;

@@ -4,8 +4,8 @@ using Lutra.Node.Peers.Messages;
 using Lutra.Node.Replica.Repair;
 using Lutra.Node.Tests.Peers;
 using Lutra.Raft;
-using Lutra.Simulation.Disk;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Disk;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Node.Tests.Formation;

@@ -4,8 +4,8 @@ using Lutra.Node.Model;
 using Lutra.Node.Peers.Frames;
 using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
-using Lutra.Simulation.Disk;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Disk;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Storage.Files;
 
 namespace Lutra.Node.Tests.Formation;

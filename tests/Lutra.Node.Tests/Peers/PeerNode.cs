@@ -3,8 +3,8 @@ using Lutra.Node.Peers;
 using Lutra.Node.Peers.Links;
 using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Simulation.Network;
-using Lutra.Simulation.Scheduling;
 using Lutra.Storage.Scheduling;
 
 namespace Lutra.Node.Tests.Peers;

@@ -2,8 +2,8 @@ using Lutra.Node.Model.Options;
 using Lutra.Node.Peers.Links;
 using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Simulation.Network;
-using Lutra.Simulation.Scheduling;
 
 namespace Lutra.Node.Tests.Peers;
 

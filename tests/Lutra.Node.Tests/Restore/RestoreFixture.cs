@@ -3,8 +3,8 @@ using Lutra.Node.Model;
 using Lutra.Node.Restore;
 using Lutra.Raft;
 using Lutra.Simulation.Cluster;
-using Lutra.Simulation.Disk;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Disk;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Storage.Files;
 
 namespace Lutra.Node.Tests.Restore;

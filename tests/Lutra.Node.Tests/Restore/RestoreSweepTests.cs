@@ -9,8 +9,8 @@ using Lutra.Node.Replica.Repair;
 using Lutra.Node.Restore;
 using Lutra.Node.Tests.Backup;
 using Lutra.Simulation.Backup;
-using Lutra.Simulation.Disk;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Disk;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
 

@@ -1,8 +1,8 @@
 using Lutra.Node.Formation.Identity;
 using Lutra.Node.Model;
 using Lutra.Simulation.Cluster;
-using Lutra.Simulation.Disk;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Disk;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Storage.Files;
 using static Lutra.Node.Tests.Cluster.Requests;
 using static Lutra.Node.Tests.Restore.RestoreFixture;

@@ -3,7 +3,7 @@ using Lutra.Keyspace.Commands;
 using Lutra.Node.Backup.Restore;
 using Lutra.Node.Tests.Cluster;
 using Lutra.Simulation.Cluster;
-using Lutra.Simulation.Disk;
+using Lutra.Simulation.Machine.Disk;
 using static Lutra.Node.Tests.Cluster.DamageFixture;
 
 namespace Lutra.Node.Tests.Restore;

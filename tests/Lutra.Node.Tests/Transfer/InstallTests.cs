@@ -8,8 +8,8 @@ using Lutra.Node.Replica.Apply;
 using Lutra.Node.Replica.Inputs;
 using Lutra.Node.Replica.Transfer;
 using Lutra.Raft;
-using Lutra.Simulation.Disk;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Disk;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Storage.Tables;
 
 namespace Lutra.Node.Tests.Transfer;

@@ -1,7 +1,7 @@
 using Lutra.Keyspace.Store;
 using Lutra.Raft;
-using Lutra.Simulation.Disk;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Disk;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Storage.Tables;
 
 namespace Lutra.Node.Tests.Upgrades;

@@ -2,7 +2,7 @@ using System.Text;
 using Lutra.Keyspace.Commands;
 using Lutra.Raft;
 using Lutra.Simulation.Cluster;
-using Lutra.Simulation.Disk;
+using Lutra.Simulation.Machine.Disk;
 using Lutra.Simulation.Runs;
 using Lutra.Simulation.Runs.Invariants;
 using Lutra.Storage.Log;

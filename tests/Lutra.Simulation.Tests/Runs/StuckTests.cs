@@ -1,7 +1,7 @@
 using Lutra.Simulation.Cluster;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Simulation.Runs;
 using Lutra.Simulation.Runs.Invariants;
-using Lutra.Simulation.Scheduling;
 
 namespace Lutra.Simulation.Tests.Runs;
 

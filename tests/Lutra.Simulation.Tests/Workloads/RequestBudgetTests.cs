@@ -1,4 +1,4 @@
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Simulation.Workloads;
 
 namespace Lutra.Simulation.Tests.Workloads;

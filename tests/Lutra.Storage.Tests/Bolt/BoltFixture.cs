@@ -1,6 +1,6 @@
 using System.Buffers;
-using Lutra.Simulation.Disk;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Disk;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Storage.Bolt;
 using Lutra.Storage.Files;
 

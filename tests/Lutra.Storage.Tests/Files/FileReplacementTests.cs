@@ -1,5 +1,5 @@
-using Lutra.Simulation.Disk;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Disk;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Storage.Files;
 
 namespace Lutra.Storage.Tests.Files;

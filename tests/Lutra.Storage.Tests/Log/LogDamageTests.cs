@@ -1,5 +1,5 @@
 using Lutra.Raft;
-using Lutra.Simulation.Disk;
+using Lutra.Simulation.Machine.Disk;
 using Lutra.Storage.Files;
 using Lutra.Storage.Log;
 using Lutra.Storage.Log.Recovery;

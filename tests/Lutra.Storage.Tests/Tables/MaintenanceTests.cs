@@ -1,4 +1,4 @@
-using Lutra.Simulation.Disk;
+using Lutra.Simulation.Machine.Disk;
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables.Format;
 

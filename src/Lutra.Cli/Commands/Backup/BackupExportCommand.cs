@@ -2,7 +2,7 @@ using System.CommandLine;
 using Lutra.Cli.Commands.Transfer;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Server.Copies;
+using Lutra.Settings.Copies;
 
 namespace Lutra.Cli.Commands.Backup;
 

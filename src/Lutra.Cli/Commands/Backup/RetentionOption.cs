@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Lutra.Abstractions;
+using Lutra.Abstractions.Text;
 
 namespace Lutra.Cli.Commands.Backup;
 

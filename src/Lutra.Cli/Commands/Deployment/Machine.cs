@@ -1,6 +1,6 @@
 using System.Net;
 using Lutra.Abstractions;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Cli.Commands.Serve;
 using Lutra.Cli.Settings;
 using Lutra.Node.Model.Options;

@@ -1,5 +1,5 @@
 using Lutra.Abstractions;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Cli.Commands.Certificates;
 using Lutra.Node.Model.Options;
 

@@ -1,4 +1,4 @@
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Cli.Commands.Certificates;
 using Lutra.Cli.Output;
 using Lutra.Node.Model.Options;

@@ -1,5 +1,5 @@
 using System.Text;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Cli.Commands.Shell.Editing;
 using Lutra.Cli.Output;
 

@@ -1,12 +1,12 @@
 using System.CommandLine;
-using Lutra.Abstractions;
-using Lutra.Abstractions.Documents;
 using Lutra.Abstractions.History;
+using Lutra.Abstractions.Keys;
 using Lutra.Cli.Client;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Server.Diffs;
+using Lutra.Settings.Diffs;
+using Lutra.Settings.Documents;
 
 namespace Lutra.Cli.Commands.Editing;
 

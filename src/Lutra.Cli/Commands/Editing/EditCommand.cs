@@ -2,13 +2,12 @@ using System.CommandLine;
 using System.ComponentModel;
 using System.Text.Json.Nodes;
 using System.Text.Unicode;
-using Lutra.Abstractions.Documents;
-using Lutra.Abstractions.Transactions;
 using Lutra.Cli.Client;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Server.Diffs;
+using Lutra.Recipes.Transactions;
+using Lutra.Settings.Review;
 
 namespace Lutra.Cli.Commands.Editing;
 

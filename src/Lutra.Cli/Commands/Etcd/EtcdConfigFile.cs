@@ -1,4 +1,4 @@
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Settings;
 using Lutra.Node.Model.Options;

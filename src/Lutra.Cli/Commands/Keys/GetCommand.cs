@@ -1,11 +1,11 @@
 using System.CommandLine;
-using Lutra.Abstractions;
-using Lutra.Abstractions.Documents;
+using Lutra.Abstractions.Keys;
 using Lutra.Cli.Client;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Extensions.Hosting.Secrets;
+using Lutra.Settings.Documents;
+using Lutra.Settings.Secrets;
 
 namespace Lutra.Cli.Commands.Keys;
 

@@ -1,11 +1,11 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
-using Lutra.Abstractions;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Cli.Output;
-using Lutra.Extensions.Hosting.Secrets;
 using Lutra.Protocol.Json;
+using Lutra.Recipes.Keys;
+using Lutra.Settings.Secrets;
 
 namespace Lutra.Cli.Commands.Keys;
 

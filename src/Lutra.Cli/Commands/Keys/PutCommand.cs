@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Lutra.Abstractions.Transactions;
 using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
+using Lutra.Recipes.Transactions;
 
 namespace Lutra.Cli.Commands.Keys;
 

@@ -1,11 +1,11 @@
 using System.CommandLine;
-using Lutra.Abstractions;
 using Lutra.Cli.Client;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Keyspace.Auth;
-using Lutra.Server.Diffs;
+using Lutra.Recipes.Keys;
+using Lutra.Settings.Diffs;
 
 namespace Lutra.Cli.Commands.Keys;
 

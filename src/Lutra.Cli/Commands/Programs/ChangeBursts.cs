@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Threading.Channels;
-using Lutra.Abstractions.Failures;
-using Lutra.Abstractions.Watches;
-using Lutra.Client.Rollouts;
+using Lutra.Recipes.Failures;
+using Lutra.Recipes.Views;
+using Lutra.Settings.Rollouts;
 
 namespace Lutra.Cli.Commands.Programs;
 

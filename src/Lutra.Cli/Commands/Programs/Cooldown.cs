@@ -1,7 +1,7 @@
-using Lutra.Abstractions.Coordination;
 using Lutra.Abstractions.Operations;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
+using Lutra.Recipes.Locks;
 
 namespace Lutra.Cli.Commands.Programs;
 

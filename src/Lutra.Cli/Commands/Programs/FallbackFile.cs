@@ -1,9 +1,9 @@
 using System.Text;
 using System.Text.Unicode;
-using Lutra.Abstractions.Documents;
 using Lutra.Cli.Output;
-using Lutra.Client.Rollouts;
 using Lutra.Server.Text;
+using Lutra.Settings.Documents;
+using Lutra.Settings.Rollouts;
 
 namespace Lutra.Cli.Commands.Programs;
 

@@ -1,7 +1,7 @@
-using Lutra.Abstractions.Coordination;
-using Lutra.Abstractions.Failures;
 using Lutra.Cli.Output;
 using Lutra.Cli.Supervision;
+using Lutra.Recipes.Failures;
+using Lutra.Recipes.Locks;
 
 namespace Lutra.Cli.Commands.Programs;
 

@@ -5,7 +5,6 @@ using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Cli.Supervision;
 using Lutra.Client.Connections;
-using Lutra.Client.Rollouts;
 
 namespace Lutra.Cli.Commands.Programs;
 

@@ -1,9 +1,9 @@
 using System.Text;
-using Lutra.Abstractions;
-using Lutra.Abstractions.Documents;
+using Lutra.Abstractions.Keys;
 using Lutra.Cli.Output;
-using Lutra.Client.Rollouts;
-using Lutra.Extensions.Hosting.Secrets;
+using Lutra.Settings.Documents;
+using Lutra.Settings.Rollouts;
+using Lutra.Settings.Secrets;
 
 namespace Lutra.Cli.Commands.Programs;
 

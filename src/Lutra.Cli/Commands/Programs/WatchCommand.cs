@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Lutra.Abstractions.Failures;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
+using Lutra.Recipes.Failures;
 
 namespace Lutra.Cli.Commands.Programs;
 

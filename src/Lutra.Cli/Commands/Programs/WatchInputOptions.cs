@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
-using Lutra.Extensions.Hosting.Secrets;
+using Lutra.Settings.Secrets;
 
 namespace Lutra.Cli.Commands.Programs;
 

@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
 using System.ComponentModel;
 using System.Text.Unicode;
-using Lutra.Abstractions;
-using Lutra.Abstractions.Documents;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Keys;
+using Lutra.Abstractions.Text;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Cli.Supervision;
+using Lutra.Settings.Documents;
 
 namespace Lutra.Cli.Commands.Programs;
 

@@ -1,10 +1,12 @@
 using System.Runtime.CompilerServices;
-using Lutra.Abstractions;
 using Lutra.Abstractions.History;
+using Lutra.Abstractions.Keys;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Node.Backup;
 using Lutra.Node.Backup.Reading;
+using Lutra.Recipes.History;
+using Lutra.Recipes.Keys;
 
 namespace Lutra.Cli.Commands.Revisions;
 

@@ -1,6 +1,6 @@
-using Lutra.Abstractions.Documents;
-using Lutra.Abstractions.Transactions;
 using Lutra.Cli.Output;
+using Lutra.Recipes.Transactions;
+using Lutra.Settings.Documents;
 using Spectre.Console;
 
 namespace Lutra.Cli.Commands.Revisions;
@@ -30,7 +30,7 @@ internal sealed class ChangePrinter(ResultWriter writer, bool withLeases, DiffVi
 
     // Pipes and --patch list every key, and no rename is larger than these bounds.
     private bool MayBeRename =>
-        view is { IsWhole: false } && keys == 0 && held.Count <= AtomicWrite.KeysMax && heldBytes <= 2 * SettingsDocument.SizeBytesMax;
+        view is { IsWhole: false } && keys == 0 && held.Count <= LutraLimits.AtomicWriteKeysMax && heldBytes <= 2 * SettingsDocument.SizeBytesMax;
 
     private bool HasOmittedKeys => keys > KeysShown && view is not { IsWhole: true };
 

@@ -1,11 +1,12 @@
 using System.CommandLine;
-using Lutra.Abstractions.Documents;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Cli.Client;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Server.Diffs;
+using Lutra.Settings.Diffs;
+using Lutra.Settings.Documents;
+using Lutra.Settings.Review;
 
 namespace Lutra.Cli.Commands.Revisions;
 

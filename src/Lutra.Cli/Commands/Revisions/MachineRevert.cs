@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Unicode;
-using Lutra.Abstractions.History;
-using Lutra.Abstractions.StateMachines.Log;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Keys;
+using Lutra.Abstractions.Text;
+using Lutra.Recipes.StateMachines.Log;
 
 namespace Lutra.Cli.Commands.Revisions;
 

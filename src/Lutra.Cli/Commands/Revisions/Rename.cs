@@ -1,5 +1,5 @@
-using Lutra.Abstractions.Documents;
 using Lutra.Abstractions.History;
+using Lutra.Settings.Documents;
 
 namespace Lutra.Cli.Commands.Revisions;
 

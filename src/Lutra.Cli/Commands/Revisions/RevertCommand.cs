@@ -1,9 +1,9 @@
 using System.CommandLine;
-using Lutra.Abstractions.StateMachines.Log;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
+using Lutra.Recipes.StateMachines.Log;
 
 namespace Lutra.Cli.Commands.Revisions;
 

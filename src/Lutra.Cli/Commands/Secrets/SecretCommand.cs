@@ -1,8 +1,8 @@
 using System.CommandLine;
-using Lutra.Abstractions.Documents;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
+using Lutra.Settings.Documents;
 
 namespace Lutra.Cli.Commands.Secrets;
 

@@ -1,9 +1,9 @@
 using System.CommandLine;
-using Lutra.Abstractions.Documents;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Extensions.Hosting.Secrets;
+using Lutra.Settings.Documents;
+using Lutra.Settings.Secrets;
 
 namespace Lutra.Cli.Commands.Secrets;
 

@@ -1,10 +1,10 @@
 using System.CommandLine;
 using System.IO.Enumeration;
-using Lutra.Abstractions.Documents;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Extensions.Hosting.Secrets;
+using Lutra.Settings.Documents;
+using Lutra.Settings.Secrets;
 
 namespace Lutra.Cli.Commands.Secrets;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Lutra.Abstractions.Documents;
 using Lutra.Cli.Output;
-using Lutra.Extensions.Hosting.Secrets;
+using Lutra.Settings.Documents;
+using Lutra.Settings.Secrets;
 using Microsoft.IdentityModel.Tokens;
 
 namespace Lutra.Cli.Commands.Secrets;

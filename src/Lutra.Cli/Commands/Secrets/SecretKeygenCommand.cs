@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Security.Cryptography;
 using Lutra.Cli.Output;
-using Lutra.Extensions.Hosting.Secrets;
+using Lutra.Settings.Secrets;
 using Lutra.Storage.Files;
 
 namespace Lutra.Cli.Commands.Secrets;

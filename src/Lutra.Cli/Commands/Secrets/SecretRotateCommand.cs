@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Lutra.Abstractions.Documents;
 using Lutra.Cli.Documents;
-using Lutra.Extensions.Hosting.Secrets;
+using Lutra.Settings.Documents;
+using Lutra.Settings.Secrets;
 
 namespace Lutra.Cli.Commands.Secrets;
 

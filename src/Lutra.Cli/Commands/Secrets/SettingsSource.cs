@@ -1,9 +1,9 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Lutra.Abstractions.Documents;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
+using Lutra.Settings.Documents;
 
 namespace Lutra.Cli.Commands.Secrets;
 

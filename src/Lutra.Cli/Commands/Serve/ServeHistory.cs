@@ -1,4 +1,4 @@
-using Lutra.Abstractions;
+using Lutra.Abstractions.Text;
 using Lutra.Cli.Commands.Backup;
 using Lutra.Node.Model.Options;
 

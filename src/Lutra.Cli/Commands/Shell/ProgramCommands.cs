@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Client;

@@ -1,4 +1,4 @@
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Cli.Commands.Shell.Editing;
 
 namespace Lutra.Cli.Commands.Shell;

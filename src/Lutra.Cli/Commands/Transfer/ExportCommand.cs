@@ -1,9 +1,9 @@
 using System.CommandLine;
-using Lutra.Abstractions;
 using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Server.Copies;
+using Lutra.Recipes.Keys;
+using Lutra.Settings.Copies;
 
 namespace Lutra.Cli.Commands.Transfer;
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Server.Copies;
+using Lutra.Settings.Copies;
 
 namespace Lutra.Cli.Commands.Transfer;
 

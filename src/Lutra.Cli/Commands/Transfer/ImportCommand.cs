@@ -4,7 +4,7 @@ using Lutra.Cli.Commands.Transfer.FromEtcd;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Server.Copies;
+using Lutra.Settings.Copies;
 using Microsoft.AspNetCore.WebUtilities;
 
 namespace Lutra.Cli.Commands.Transfer;

@@ -1,6 +1,6 @@
-using Lutra.Abstractions.History;
 using Lutra.Cli.Input;
-using Lutra.Server.Copies;
+using Lutra.Recipes.History;
+using Lutra.Settings.Copies;
 
 namespace Lutra.Cli.Commands.Transfer;
 

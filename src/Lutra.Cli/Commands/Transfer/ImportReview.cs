@@ -1,5 +1,5 @@
-using Lutra.Abstractions.Documents;
-using Lutra.Server.Diffs;
+using Lutra.Settings.Documents;
+using Lutra.Settings.Review;
 
 namespace Lutra.Cli.Commands.Transfer;
 

@@ -1,10 +1,10 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
-using Lutra.Abstractions.Documents;
 using Lutra.Cli.Documents;
 using Lutra.Node.Model.Options;
 using Lutra.Server.Rest.Users;
+using Lutra.Settings.Documents;
 
 namespace Lutra.Cli.Commands.Users;
 

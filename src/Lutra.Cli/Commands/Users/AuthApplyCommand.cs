@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Text.Json;
-using Lutra.Abstractions.Documents;
 using Lutra.Cli.Client;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Output;
@@ -9,6 +8,7 @@ using Lutra.Client.Rest;
 using Lutra.Client.Retry;
 using Lutra.Node.Api.Handlers;
 using Lutra.Server.Rest.Users;
+using Lutra.Settings.Documents;
 
 namespace Lutra.Cli.Commands.Users;
 

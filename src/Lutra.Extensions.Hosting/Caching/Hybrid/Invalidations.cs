@@ -1,5 +1,5 @@
 using System.Text;
-using Lutra.Abstractions.Views;
+using Lutra.Recipes.Views;
 
 namespace Lutra.Extensions.Hosting.Caching.Hybrid;
 

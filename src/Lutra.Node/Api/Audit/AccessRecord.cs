@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Unicode;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Node.Model;
 
 namespace Lutra.Node.Api.Audit;

@@ -1,10 +1,11 @@
-using Lutra.Abstractions.History;
+using Lutra.Abstractions.Keys;
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.History;
 using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Ranges;
 using Lutra.Keyspace.Reads;
 using Lutra.Node.Api.Results;
+using Lutra.Recipes.History;
 
 namespace Lutra.Node.Api.Calls;
 

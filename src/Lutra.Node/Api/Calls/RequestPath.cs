@@ -1,10 +1,10 @@
-using Lutra.Abstractions.Diagnostics;
 using Lutra.Keyspace.Model;
 using Lutra.Node.Admission;
 using Lutra.Node.Api.Audit;
 using Lutra.Node.Api.Handlers;
 using Lutra.Node.Api.Host;
 using Lutra.Node.Model;
+using Lutra.Recipes.Diagnostics;
 
 namespace Lutra.Node.Api.Calls;
 

@@ -1,5 +1,5 @@
+using Lutra.Abstractions.Text;
 using Lutra.Abstractions.Threading;
-using Lutra.Abstractions.Values;
 
 namespace Lutra.Node.Api.Host;
 

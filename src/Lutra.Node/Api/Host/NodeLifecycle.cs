@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Keyspace.Auth;
 using Lutra.Node.Api.Audit;
 using Lutra.Node.Model.Reports;

@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
-using Lutra.Abstractions.Coordination;
 using Lutra.Node.Formation.Identity;
 using Lutra.Node.Platform;
+using Lutra.Recipes.Stores;
 
 namespace Lutra.Node.Api.Host;
 

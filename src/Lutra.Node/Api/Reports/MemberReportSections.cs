@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Lutra.Abstractions;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Node.Model.Reports;
 using Lutra.Raft;
 using Lutra.Tls;

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Node.Peers.Links;
 using Lutra.Node.Peers.Messages;
 using Lutra.Raft;

@@ -1,5 +1,5 @@
 using System.Numerics;
-using Lutra.Abstractions;
+using Lutra.Abstractions.Text;
 
 namespace Lutra.Node.Model.Options;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Node.Formation;
 using Lutra.Node.Model;
 using Lutra.Node.Peers.Messages;

@@ -1,4 +1,4 @@
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Node.Formation;
 using Lutra.Node.Model;
 using Lutra.Node.Peers;

@@ -1,12 +1,13 @@
 using System.Buffers;
 using System.Text.Json;
-using Lutra.Abstractions.Documents;
 using Lutra.Protocol.Http;
 using Lutra.Protocol.Json;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Replies;
 using Lutra.Server.Rest.Requests;
+using Lutra.Settings.Documents;
+using Lutra.Settings.Review;
 using Microsoft.AspNetCore.Http;
 using static Lutra.Server.Rest.RouteHeaders;
 

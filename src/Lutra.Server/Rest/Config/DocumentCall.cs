@@ -1,8 +1,7 @@
 using System.Buffers;
 using System.Security.Cryptography;
 using System.Text;
-using Lutra.Abstractions;
-using Lutra.Abstractions.Documents;
+using Lutra.Abstractions.Keys;
 using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Ranges;
 using Lutra.Node.Admission;
@@ -10,6 +9,7 @@ using Lutra.Protocol.Http;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Replies;
 using Lutra.Server.Rest.Requests;
+using Lutra.Settings.Documents;
 
 namespace Lutra.Server.Rest.Config;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Lutra.Abstractions.Documents;
+using Lutra.Settings.Documents;
 
 namespace Lutra.Server.Rest.Config;
 

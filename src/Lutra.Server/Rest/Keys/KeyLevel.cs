@@ -1,7 +1,7 @@
-using Lutra.Abstractions;
 using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Ranges;
 using Lutra.Node.Api;
+using Lutra.Recipes.Keys;
 
 namespace Lutra.Server.Rest.Keys;
 

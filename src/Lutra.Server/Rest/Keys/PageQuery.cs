@@ -1,4 +1,4 @@
-using Lutra.Abstractions;
+using Lutra.Recipes.Keys;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Requests;
 

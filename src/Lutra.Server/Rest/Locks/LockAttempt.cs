@@ -1,4 +1,4 @@
-using Lutra.Abstractions.Coordination;
+using Lutra.Recipes.Locks;
 using Lutra.Server.Calls;
 using Lutra.Server.Rest.Leases;
 

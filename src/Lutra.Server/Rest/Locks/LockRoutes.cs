@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
-using Lutra.Abstractions.Coordination;
 using Lutra.Protocol.Http;
 using Lutra.Protocol.Json;
+using Lutra.Recipes.Locks;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Leases;

@@ -1,6 +1,6 @@
 using Lutra.Simulation.Cluster;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Simulation.Network;
-using Lutra.Simulation.Scheduling;
 using Lutra.Simulation.Workloads;
 
 namespace Lutra.Simulation.Runs.Faults;

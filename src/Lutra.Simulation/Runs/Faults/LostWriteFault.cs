@@ -1,4 +1,4 @@
-using Lutra.Simulation.Disk;
+using Lutra.Simulation.Machine.Disk;
 
 namespace Lutra.Simulation.Runs.Faults;
 

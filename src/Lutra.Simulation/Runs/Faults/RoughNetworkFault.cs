@@ -1,5 +1,5 @@
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Simulation.Network;
-using Lutra.Simulation.Scheduling;
 
 namespace Lutra.Simulation.Runs.Faults;
 

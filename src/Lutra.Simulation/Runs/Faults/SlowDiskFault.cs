@@ -1,5 +1,5 @@
-using Lutra.Simulation.Disk;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Disk;
+using Lutra.Simulation.Machine.Scheduling;
 
 namespace Lutra.Simulation.Runs.Faults;
 

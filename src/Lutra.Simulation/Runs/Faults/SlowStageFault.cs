@@ -1,5 +1,5 @@
 using Lutra.Node.Replica.Apply;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Storage.Scheduling;
 
 namespace Lutra.Simulation.Runs.Faults;

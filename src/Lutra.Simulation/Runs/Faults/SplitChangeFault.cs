@@ -1,7 +1,7 @@
 using Lutra.Raft;
 using Lutra.Raft.Quorum;
 using Lutra.Simulation.Cluster;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Scheduling;
 
 namespace Lutra.Simulation.Runs.Faults;
 

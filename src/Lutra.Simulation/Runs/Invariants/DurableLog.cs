@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using Lutra.Raft;
-using Lutra.Simulation.Disk;
+using Lutra.Simulation.Machine.Disk;
 using Lutra.Storage.Log;
 using Lutra.Storage.Log.Format;
 using Lutra.Storage.Log.Slots;

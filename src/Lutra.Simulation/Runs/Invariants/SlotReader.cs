@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Lutra.Simulation.Disk;
+using Lutra.Simulation.Machine.Disk;
 using Lutra.Storage.Log.Slots;
 
 namespace Lutra.Simulation.Runs.Invariants;

@@ -2,8 +2,8 @@ using Lutra.Keyspace.Store;
 using Lutra.Keyspace.Views;
 using Lutra.Node.Replica.Loop;
 using Lutra.Simulation.Cluster;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Simulation.Runs.Faults;
-using Lutra.Simulation.Scheduling;
 
 namespace Lutra.Simulation.Runs.Invariants;
 

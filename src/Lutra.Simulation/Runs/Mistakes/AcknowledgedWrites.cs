@@ -2,7 +2,7 @@ using System.Text;
 using Lutra.Keyspace.Commands;
 using Lutra.Raft;
 using Lutra.Simulation.Cluster;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Scheduling;
 
 namespace Lutra.Simulation.Runs.Mistakes;
 

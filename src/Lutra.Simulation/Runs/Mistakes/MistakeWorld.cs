@@ -2,9 +2,9 @@ using Lutra.Node.Model.Reports;
 using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 using Lutra.Simulation.Cluster;
-using Lutra.Simulation.Disk;
+using Lutra.Simulation.Machine.Disk;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Simulation.Runs.Invariants;
-using Lutra.Simulation.Scheduling;
 
 namespace Lutra.Simulation.Runs.Mistakes;
 

@@ -1,6 +1,6 @@
 using Lutra.Simulation.Cluster;
-using Lutra.Simulation.Disk;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Disk;
+using Lutra.Simulation.Machine.Scheduling;
 
 namespace Lutra.Simulation.Runs.Mistakes;
 

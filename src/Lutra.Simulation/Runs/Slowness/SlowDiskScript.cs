@@ -1,7 +1,7 @@
 using Lutra.Simulation.Cluster;
-using Lutra.Simulation.Disk;
+using Lutra.Simulation.Machine.Disk;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Simulation.Runs.Mistakes;
-using Lutra.Simulation.Scheduling;
 
 namespace Lutra.Simulation.Runs.Slowness;
 

@@ -1,10 +1,10 @@
 using Lutra.Keyspace.Commands;
-using Lutra.Keyspace.Following;
 using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Store;
 using Lutra.Raft;
 using Lutra.Simulation.Cluster;
-using static Lutra.Keyspace.Following.TakeoverStep;
+using Lutra.Standby.Takeover;
+using static Lutra.Standby.Takeover.TakeoverStep;
 
 namespace Lutra.Simulation.Runs.Takeovers;
 

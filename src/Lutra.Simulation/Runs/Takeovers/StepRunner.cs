@@ -1,8 +1,8 @@
 using Lutra.Keyspace.Apply;
-using Lutra.Keyspace.Following;
 using Lutra.Keyspace.Model;
 using Lutra.Simulation.Cluster;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Scheduling;
+using Lutra.Standby.Takeover;
 
 namespace Lutra.Simulation.Runs.Takeovers;
 

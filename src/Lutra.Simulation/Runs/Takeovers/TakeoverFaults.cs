@@ -1,9 +1,9 @@
 using Lutra.Keyspace.Commands;
-using Lutra.Keyspace.Following;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Coverage;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Simulation.Runs.Mistakes;
-using Lutra.Simulation.Scheduling;
+using Lutra.Standby.Takeover;
 
 namespace Lutra.Simulation.Runs.Takeovers;
 

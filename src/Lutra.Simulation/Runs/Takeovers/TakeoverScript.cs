@@ -1,8 +1,8 @@
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Model;
 using Lutra.Simulation.Cluster;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Simulation.Runs.Mistakes;
-using Lutra.Simulation.Scheduling;
 
 namespace Lutra.Simulation.Runs.Takeovers;
 

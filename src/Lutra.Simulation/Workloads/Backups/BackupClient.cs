@@ -3,7 +3,7 @@ using System.Text;
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Snapshots;
 using Lutra.Simulation.Cluster;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Scheduling;
 
 namespace Lutra.Simulation.Workloads.Backups;
 

@@ -1,7 +1,7 @@
 using Lutra.Node.Backup.Format;
 using Lutra.Simulation.Backup;
 using Lutra.Simulation.Cluster;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Scheduling;
 
 namespace Lutra.Simulation.Workloads.Backups;
 

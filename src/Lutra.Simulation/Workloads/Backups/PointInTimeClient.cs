@@ -7,8 +7,8 @@ using Lutra.Node.Backup.Format;
 using Lutra.Node.Backup.Reading;
 using Lutra.Simulation.Backup;
 using Lutra.Simulation.Cluster;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Simulation.Runs.Faults;
-using Lutra.Simulation.Scheduling;
 
 namespace Lutra.Simulation.Workloads.Backups;
 

@@ -4,7 +4,7 @@ using Lutra.Node.Model;
 using Lutra.Node.Restore;
 using Lutra.Raft;
 using Lutra.Simulation.Cluster;
-using Lutra.Simulation.Disk;
+using Lutra.Simulation.Machine.Disk;
 using Lutra.Simulation.Workloads.Quota;
 using Lutra.Storage.Files;
 

@@ -1,6 +1,6 @@
 using Lutra.Keyspace.Commands;
 using Lutra.Simulation.Cluster;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Scheduling;
 
 namespace Lutra.Simulation.Workloads.Permissions;
 

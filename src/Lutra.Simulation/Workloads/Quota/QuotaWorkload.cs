@@ -1,5 +1,5 @@
 using Lutra.Simulation.Cluster;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Simulation.Workloads.Ranges;
 
 namespace Lutra.Simulation.Workloads.Quota;

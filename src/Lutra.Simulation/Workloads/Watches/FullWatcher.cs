@@ -1,8 +1,8 @@
 using Lutra.Node.Watches;
 using Lutra.Simulation.Cluster;
+using Lutra.Simulation.Machine.Scheduling;
 using Lutra.Simulation.Runs;
 using Lutra.Simulation.Runs.Faults;
-using Lutra.Simulation.Scheduling;
 
 namespace Lutra.Simulation.Workloads.Watches;
 

@@ -1,5 +1,5 @@
 using Lutra.Node.Watches;
-using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Machine.Scheduling;
 
 namespace Lutra.Simulation.Workloads.Watches;
 

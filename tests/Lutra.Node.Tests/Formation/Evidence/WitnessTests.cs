@@ -3,7 +3,7 @@ using Lutra.Node.Peers;
 using Lutra.Node.Peers.Messages;
 using Lutra.Node.Tests.Peers;
 using Lutra.Raft;
-using Lutra.Simulation.Disk;
+using Lutra.Simulation.Machine.Disk;
 using static Lutra.Node.Tests.Formation.Evidence.Directories;
 
 namespace Lutra.Node.Tests.Formation.Evidence;

@@ -1,5 +1,5 @@
 using Lutra.Cli.Output;
-using Lutra.Client.Rollouts;
+using Lutra.Settings.Rollouts;
 
 namespace Lutra.Cli.Commands.Programs.Rollouts;
 

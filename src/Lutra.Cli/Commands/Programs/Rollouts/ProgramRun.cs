@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using Lutra.Cli.Output;
 using Lutra.Cli.Supervision;
-using Lutra.Client.Rollouts;
+using Lutra.Settings.Rollouts;
 
 namespace Lutra.Cli.Commands.Programs.Rollouts;
 

@@ -1,8 +1,8 @@
-using Lutra.Abstractions.Failures;
 using Lutra.Cli.Output;
 using Lutra.Cli.Supervision;
 using Lutra.Client.Connections;
-using Lutra.Client.Rollouts;
+using Lutra.Recipes.Failures;
+using Lutra.Settings.Rollouts;
 
 namespace Lutra.Cli.Commands.Programs.Rollouts;
 

@@ -1,6 +1,5 @@
 using System.CommandLine;
-using Lutra.Abstractions;
-using Lutra.Abstractions.Documents;
+using Lutra.Abstractions.Keys;
 using Lutra.Cli.Input;
 
 namespace Lutra.Cli.Commands.Programs.Rollouts;

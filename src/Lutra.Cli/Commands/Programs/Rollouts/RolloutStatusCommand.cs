@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Client.Rollouts;
+using Lutra.Settings.Rollouts;
 
 namespace Lutra.Cli.Commands.Programs.Rollouts;
 

@@ -1,9 +1,9 @@
 using System.Diagnostics;
-using Lutra.Abstractions.Coordination;
-using Lutra.Abstractions.Failures;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Client.Rollouts;
+using Lutra.Recipes.Failures;
+using Lutra.Recipes.Locks;
+using Lutra.Settings.Rollouts;
 
 namespace Lutra.Cli.Commands.Programs.Rollouts;
 

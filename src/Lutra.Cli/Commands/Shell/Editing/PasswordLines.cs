@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Lutra.Server.Diffs;
+using Lutra.Settings.Diffs;
 
 namespace Lutra.Cli.Commands.Shell.Editing;
 

@@ -1,6 +1,6 @@
-using Lutra.Abstractions;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
+using Lutra.Recipes.Keys;
 
 namespace Lutra.Cli.Commands.Shell.Verbs;
 

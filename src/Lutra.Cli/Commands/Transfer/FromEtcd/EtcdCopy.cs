@@ -1,7 +1,7 @@
 using System.Text;
-using Lutra.Abstractions;
 using Lutra.Cli.Output;
-using Lutra.Server.Copies;
+using Lutra.Recipes.Keys;
+using Lutra.Settings.Copies;
 
 namespace Lutra.Cli.Commands.Transfer.FromEtcd;
 

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Lutra.Server.Copies;
+using Lutra.Settings.Copies;
 
 namespace Lutra.Cli.Commands.Transfer.FromEtcd;
 

@@ -1,4 +1,4 @@
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Reads;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Keyspace.Model;
 using Lutra.Node.Api;
 using Lutra.Node.Api.Audit;

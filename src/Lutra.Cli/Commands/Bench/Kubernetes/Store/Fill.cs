@@ -1,4 +1,4 @@
-using Lutra.Abstractions.Values;
+using Lutra.Abstractions.Text;
 using Lutra.Cli.Commands.Bench.Kubernetes.Objects;
 using Lutra.Cli.Commands.Bench.Kubernetes.Traffic;
 using Lutra.Cli.Output;

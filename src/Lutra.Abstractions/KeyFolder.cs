@@ -1,8 +1,0 @@
-namespace Lutra.Abstractions;
-
-/// <summary>A folder is a prefix that ends in a separator, <c>/</c> or <c>:</c>.</summary>
-internal static class KeyFolder
-{
-    /// <summary>Ends a prefix with a separator, so that <c>shop</c> excludes <c>shop2/</c>.</summary>
-    public static string Of(string prefix) => prefix is [.., not ('/' or ':')] ? prefix + '/' : prefix;
-}
