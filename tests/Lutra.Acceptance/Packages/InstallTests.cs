@@ -91,7 +91,7 @@ public sealed class InstallTests
     }
 
     [Fact]
-    public async Task A_program_uses_both_packages_that_contain_the_server()
+    public async Task A_program_uses_the_packages_of_the_hosted_node_and_of_the_server_together()
     {
         using var user = new UserFolder();
         await user.BuildAsync("NodeAndServer");
@@ -104,6 +104,16 @@ public sealed class InstallTests
                 "--Lutra:Alone=true");
             Assert.Equal(2, output.Split('\n').Count(response => response.Contains("otter", StringComparison.Ordinal)));
         }
+    }
+
+    [Fact]
+    public async Task A_library_has_recipes_and_settings_with_only_the_abstractions()
+    {
+        using var user = new UserFolder();
+        await user.BuildAsync("Library");
+        var dependencies = File.ReadAllText(user.PathOf("Library/bin/Debug/net11.0/Library.deps.json"));
+        Assert.Contains("Lutra.Recipes", dependencies, StringComparison.Ordinal);
+        Assert.DoesNotMatch("Lutra.Client|Lutra.Node|IdentityModel|Yaml", dependencies);
     }
 
     [Fact]

@@ -35,7 +35,6 @@ internal sealed class LibraryPackage
     public IEnumerable<(string Id, string Version)> Dependencies =>
         Elements("dependency").Select(element => (element.Attribute("id")!.Value, element.Attribute("version")!.Value));
 
-    /// <summary>Those of all target frameworks.</summary>
     public PackedAssembly[] Assemblies { get; }
 
     private static PackedAssembly Read(ZipArchiveEntry entry)

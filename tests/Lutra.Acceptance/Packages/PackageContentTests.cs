@@ -25,18 +25,10 @@ public sealed class PackageContentTests
         Assert.All(siblings, sibling => Assert.Equal($"[{packages.Single(package => package.Id == sibling.Id).Version}]", sibling.Version));
     }
 
-    /// <summary><see cref="InstallTests"/> uses the two packages together.</summary>
     [Fact]
     [FullTier]
-    public void Only_the_server_is_in_two_packages()
-    {
-        var owners = from package in Libraries()
-                     from name in package.Assemblies.Select(assembly => assembly.Name).Distinct()
-                     group package.Id by name;
-        var shared = Assert.Single(owners, packages => packages.Count() > 1);
-        Assert.Equal("Lutra.Server.dll", shared.Key);
-        Assert.Equal(["Lutra.Extensions.Node", "Lutra.Server"], shared.Order());
-    }
+    public void Every_assembly_is_in_one_package() =>
+        Assert.Distinct(Libraries().SelectMany(package => package.Assemblies).Select(assembly => assembly.Name));
 
     [Fact]
     [FullTier]
@@ -89,9 +81,11 @@ public sealed class PackageContentTests
         Assert.All(assembly.Sources, source => Assert.StartsWith("/_/", source, StringComparison.Ordinal));
     }
 
-    private static LibraryPackage[] Libraries() =>
-    [
-        .. Directory.GetDirectories(Path.Combine(Repository.Root(), "src")).SelectMany(project => Directory.GetFiles(project, "*.nuspec"))
-            .Select(nuspec => new LibraryPackage(PackageFolder.File($"{Path.GetFileNameWithoutExtension(nuspec)}.*.nupkg"))),
-    ];
+    private static LibraryPackage[] Libraries()
+    {
+        string[] files = [.. Directory.GetFiles(PackageFolder.Require(), "*.nupkg")
+            .Where(file => Path.GetFileName(file).StartsWith("Lutra.", StringComparison.Ordinal))];
+        Assert.NotEmpty(files);
+        return [.. files.Select(file => new LibraryPackage(file))];
+    }
 }
