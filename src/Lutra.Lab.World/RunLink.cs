@@ -59,7 +59,6 @@ public static class RunLink
             Put put => $"put.{put.Node}.{Uri.EscapeDataString(put.Text)}",
             TimeOut timeOut => $"timeout.{timeOut.Node}",
             ChangeVoters change => $"voters.{string.Concat(change.Voters)}",
-            _ => throw new ArgumentException($"Unexpected value: {timed.Action}", nameof(timed)),
         };
         return $"{timed.Time.ToString(CultureInfo.InvariantCulture)}.{action}";
     }

@@ -1,7 +1,7 @@
 namespace Lutra.Lab.World;
 
 /// <summary>Everything that a user can do to the cluster. Nodes are numbered from 1 to <see cref="Cluster.NodeCount"/>.</summary>
-public abstract record UserAction;
+public closed record UserAction;
 
 /// <summary>Cuts the power of the machine. Messages to and from it are lost, its disk stays.</summary>
 public sealed record Kill(int Node) : UserAction;

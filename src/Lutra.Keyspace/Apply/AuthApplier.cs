@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics;
 using System.Globalization;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
@@ -45,7 +46,7 @@ internal sealed class AuthApplier(TableStore tables)
             GrantPermissionCommand grantPermission => GrantPermission(grantPermission),
             RevokePermissionCommand revoke => RevokePermission(revoke),
             ReplaceAccountsCommand replace => Replace(replace),
-            _ => throw new InvalidOperationException($"Unexpected value: {command.GetType().Name}."),
+            GrantTokenCommand => throw new UnreachableException(),
         };
         if (refusal is not null)
             return new Outcome(null, refusal);

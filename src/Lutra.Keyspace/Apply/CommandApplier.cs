@@ -168,35 +168,38 @@ internal sealed class CommandApplier
             return new Outcome(null, alarmed);
         }
 
-        switch (command)
+        return command switch
         {
-            case WriteCommand write:
-                var salvaged = salvage?.TryExecute(write.Operation, state, index, isKept);
-                return Written(salvaged ?? execution.Execute(write.Operation, state, index, buildResult, isKept), ref state, index);
-            case CompactCommand compact:
-                return Compact(compact.Revision.Value, ref state);
-            case SetFeatureLevelCommand set:
-                return SetFeatureLevel(set.Level, ref state);
-            case RetiredCommand:
-                return new Outcome(null, null);
-            case GrantLeaseCommand grant:
-                var granted = leases.Grant(grant, ref state, index);
-                measures.LeasesGranted.Add(granted.Refusal is null ? 1 : 0);
-                return granted;
-            case RevokeLeaseCommand revoke:
-                keys.Begin(state.Revision, index);
-                return Revoked(revoke, leases.Revoke(revoke, keys, ref state, index, position.Term.Value));
-            case CheckpointLeasesCommand checkpoint:
-                return leases.Checkpoint(checkpoint, state, index, position.Term.Value);
-            case AuthCommand auth:
-                return Auth.Apply(auth, decoded.Envelope, new Revision(state.Revision), index);
-            case AlarmCommand alarm:
-                return Alarms.Apply(alarm, new Revision(state.Revision), index);
-            case FollowCommand follow:
-                return Follow(follow, ref state, index);
-            default:
-                throw new InvalidOperationException($"Unexpected value: {command.GetType().Name}.");
-        }
+            WriteCommand write => Write(write.Operation, ref state, index, buildResult, isKept),
+            CompactCommand compact => Compact(compact.Revision.Value, ref state),
+            SetFeatureLevelCommand set => SetFeatureLevel(set.Level, ref state),
+            RetiredCommand => new Outcome(null, null),
+            GrantLeaseCommand grant => Grant(grant, ref state, index),
+            RevokeLeaseCommand revoke => Revoke(revoke, ref state, position),
+            CheckpointLeasesCommand checkpoint => leases.Checkpoint(checkpoint, state, index, position.Term.Value),
+            AuthCommand auth => Auth.Apply(auth, decoded.Envelope, new Revision(state.Revision), index),
+            AlarmCommand alarm => Alarms.Apply(alarm, new Revision(state.Revision), index),
+            FollowCommand follow => Follow(follow, ref state, index),
+        };
+    }
+
+    private Slice Write(Operation operation, ref StateRecord state, ulong index, bool buildResult, bool isKept)
+    {
+        var salvaged = salvage?.TryExecute(operation, state, index, isKept);
+        return Written(salvaged ?? execution.Execute(operation, state, index, buildResult, isKept), ref state, index);
+    }
+
+    private Outcome Grant(GrantLeaseCommand grant, ref StateRecord state, ulong index)
+    {
+        var granted = leases.Grant(grant, ref state, index);
+        measures.LeasesGranted.Add(granted.Refusal is null ? 1 : 0);
+        return granted;
+    }
+
+    private Slice Revoke(RevokeLeaseCommand revoke, ref StateRecord state, LogPosition position)
+    {
+        keys.Begin(state.Revision, position.Index.Value);
+        return Revoked(revoke, leases.Revoke(revoke, keys, ref state, position.Index.Value, position.Term.Value));
     }
 
     private Slice Written(Outcome? outcome, ref StateRecord state, ulong index)

@@ -4,7 +4,7 @@ using Lutra.Keyspace.Model;
 namespace Lutra.Keyspace.Auth;
 
 /// <summary>A change that concerns tokens. Tokens are not part of the stored state.</summary>
-internal abstract record AuthEvent;
+internal closed record AuthEvent;
 
 internal sealed record TokenIssued(string User, string Token) : AuthEvent
 {

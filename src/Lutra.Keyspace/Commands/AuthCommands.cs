@@ -4,7 +4,7 @@ using Lutra.Keyspace.Model;
 namespace Lutra.Keyspace.Commands;
 
 /// <summary>A change of users and roles. The log contains only bcrypt hashes, never passwords.</summary>
-internal abstract record AuthCommand : Command;
+internal closed record AuthCommand : Command;
 
 internal sealed record EnableAuthCommand : AuthCommand;
 

@@ -31,7 +31,6 @@ internal static class AuthRules
         ReplaceAccountsCommand replace => CheckAll(replace.Users, AccountRules.Check) ?? CheckAll(replace.Roles, AccountRules.Check)
             ?? CheckAll(replace.Issuers, IssuerRules.Check) ?? CheckAll(replace.Quotas, PrefixQuota.Check),
         EnableAuthCommand or DisableAuthCommand => null,
-        _ => throw CommandTraits.Undeclared(command, nameof(AuthRules)),
     };
 
     /// <summary>Whether the text is a valid name of a user or role.</summary>

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Lutra.Keyspace.Commands;
 
 /// <summary>A command in a log entry. Every API of the server translates its requests to these.</summary>
-internal abstract record Command;
+internal closed record Command;
 
 /// <summary>A put, a delete or a transaction.</summary>
 internal sealed record WriteCommand(Operation Operation) : Command;

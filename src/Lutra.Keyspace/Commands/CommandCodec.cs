@@ -202,7 +202,7 @@ internal static class CommandCodec
         AuthCommand => CommandKind.Auth,
         AlarmCommand => CommandKind.Alarm,
         FollowCommand => CommandKind.Follow,
-        _ => throw new ArgumentException($"No encoding for {command.GetType().Name}.", nameof(command)),
+        RetiredCommand => throw new ArgumentException("A retired command is only read.", nameof(command)),
     };
 
     private static ushort FeatureLevelOf(EnvelopeParts parts, Command command)

@@ -32,7 +32,6 @@ internal static class CommandRules
         AlarmCommand { Alarm.Kind: not (AlarmKind.NoSpace or AlarmKind.Corrupt) } alarm => Invalid($"Unknown alarm type {(int)alarm.Alarm.Kind}."),
         CompactCommand or SetFeatureLevelCommand or GrantLeaseCommand or RevokeLeaseCommand or CheckpointLeasesCommand or AlarmCommand
             or RetiredCommand => null,
-        _ => throw CommandTraits.Undeclared(command, nameof(CommandRules)),
     };
 
     private static Refusal? CheckEnvelope(in CommandEnvelope envelope, Command command)

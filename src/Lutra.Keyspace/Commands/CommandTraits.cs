@@ -70,12 +70,7 @@ internal readonly struct CommandTraits(Feature feature, bool grows, RefusedBy re
             or SourceCompactedCommand or BeginCopyCommand or EndCopyCommand or DivergedCommand or DiscardCommand or GiveUpCommand
             or ThawedCommand or PromoteCommand => new(Feature.Following, grows: false, RefusedBy.None, operation: null),
 
-        _ => throw Undeclared(command, nameof(CommandTraits)),
     };
-
-    /// <summary>The end of a switch that must name every command.</summary>
-    public static ArgumentException Undeclared(Command command, string where) =>
-        new($"{command?.GetType().Name} is not declared in {where}.", nameof(command));
 
     private static bool Puts(Operation operation) => operation is TransactionOperation transaction
         ? transaction.Then.Any(Puts) || transaction.Else.Any(Puts)

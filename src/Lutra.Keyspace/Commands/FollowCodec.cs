@@ -134,7 +134,6 @@ internal static class FollowCodec
         GiveUpCommand => Kind.GiveUp,
         ThawedCommand => Kind.Thawed,
         PromoteCommand => Kind.Promote,
-        _ => throw new ArgumentException($"No encoding for {command.GetType().Name}.", nameof(command)),
     };
 
     private static string Text(ref ByteReader source) => source.Text(FollowRules.TextBytesMax);

@@ -5,7 +5,7 @@ using Lutra.Keyspace.Model;
 namespace Lutra.Keyspace.Commands;
 
 /// <summary>A command about following another store. Only nodes propose these.</summary>
-internal abstract record FollowCommand : Command;
+internal closed record FollowCommand : Command;
 
 /// <summary>Begins a session with the source and ends the previous one. In an empty store it also begins to follow.</summary>
 /// <param name="FenceOwner">A random number for the upper half of <see cref="FollowState.Fence"/>; used only at the beginning.</param>
@@ -28,7 +28,7 @@ internal enum TakeoverAction : byte
 }
 
 /// <summary>A command that is valid only in the session that has read its content from the source.</summary>
-internal abstract record SessionCommand(ulong Session) : FollowCommand;
+internal closed record SessionCommand(ulong Session) : FollowCommand;
 
 /// <summary>Changes of keys with the source's revisions, in the order of the source.</summary>
 /// <param name="After">The revision that must be complete before the command.</param>

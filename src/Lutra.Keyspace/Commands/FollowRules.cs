@@ -30,7 +30,6 @@ internal static class FollowRules
         AccountsCommand accounts => Require(
             accounts.AuthRevision >= 1 && accounts.Users.Length + accounts.Roles.Length <= ItemsMax, "the users or roles are invalid"),
         RequestComparisonCommand or ComparedCommand or TakeoverCommand or SourceCompactedCommand or ThawedCommand or PromoteCommand => null,
-        _ => throw CommandTraits.Undeclared(command, nameof(FollowRules)),
     };
 
     private static Refusal? Check(ChangesCommand command)

@@ -16,7 +16,7 @@ internal sealed record FormationOutput(FormationRecord? Persist, IReadOnlyList<F
 internal sealed record FormationSend(NodeId To, FormationMessage Message);
 
 /// <summary>The result of creating or joining a cluster.</summary>
-internal abstract record FormationOutcome;
+internal closed record FormationOutcome;
 
 /// <summary>The node belongs to this cluster, also on disk. Only now may it vote.</summary>
 /// <param name="Initial">The configuration before the first log entry, the same on all members.</param>

@@ -6,7 +6,7 @@ namespace Lutra.Node.Formation;
 /// <summary>
 /// Whether a node belongs to a cluster, as stored on disk. Only moves forward: fresh, proposals with rising ballots, begun.
 /// </summary>
-internal abstract record FormationRecord;
+internal closed record FormationRecord;
 
 /// <summary>No cluster and no accepted proposal.</summary>
 internal sealed record Fresh : FormationRecord

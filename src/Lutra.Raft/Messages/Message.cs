@@ -1,7 +1,7 @@
 namespace Lutra.Raft;
 
 /// <summary>All messages between the consensus cores of two nodes. The peer protocol encodes them.</summary>
-public abstract record Message(NodeId From, NodeId To, Term Term);
+public closed record Message(NodeId From, NodeId To, Term Term);
 
 /// <summary>
 /// Asks whether the receiver would vote for this node in <see cref="Message.Term"/>, its next term. Changes nothing on the receiver.

@@ -21,7 +21,7 @@ internal static class MessageRules
             SnapshotOffer offer => offer.Position.Index.Value > 0 && IsTerm(offer.Position.Term) && IsEnd(offer.Position, offer.Term),
             TimeoutNow timeout => IsIndex(timeout.LastIndex),
             ReadIndexReply reply => reply.Index is not { } index || IsIndex(index),
-            _ => true,
+            PreVoteReply or VoteReply or HeartbeatReply or ReadIndexRequest => true,
         };
     }
 

@@ -200,14 +200,6 @@ public sealed class CommandTraitsTests
     });
 
     [Fact]
-    public void An_undeclared_command_does_not_inherit_the_answers_of_its_family() =>
-        Assert.All(new Command[] { new Undeclared(), new UndeclaredAuth(), new UndeclaredFollow() }, command =>
-        {
-            Assert.Throws<ArgumentException>(() => new FeatureGate(KeyspaceLimits.FeatureLevel).Admit(command));
-            Assert.Throws<ArgumentException>(() => CommandRules.Check(default, command, KeyspaceLimits.OperationsMax));
-        });
-
-    [Fact]
     public void The_gate_does_not_walk_a_transaction_whose_depth_is_not_checked_yet()
     {
         var command = new WriteCommand(Enumerable.Range(0, 200_000).Aggregate(Then(), (inner, _) => Then(inner)));
@@ -229,10 +221,4 @@ public sealed class CommandTraitsTests
     /// <param name="RefusedBy">The clusters that refuse it, in the order "full frozen standby". A full one refuses what grows.</param>
     /// <param name="GateRefusal">How the error begins below that level; null if the command is never refused for its level.</param>
     private sealed record Row(Command Command, uint Level, string RefusedBy, string? GateRefusal = null);
-
-    private sealed record Undeclared : Command;
-
-    private sealed record UndeclaredAuth : AuthCommand;
-
-    private sealed record UndeclaredFollow : FollowCommand;
 }

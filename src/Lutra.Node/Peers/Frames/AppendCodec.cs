@@ -15,14 +15,13 @@ internal static class AppendCodec
 
     private const int EntryBytesMin = 3;
 
-    public static void Write(ByteWriter writer, AppendRequest request)
+    public static FrameKind Write(ByteWriter writer, AppendRequest request)
     {
         var entries = request.Entries.Span;
         if (entries.Length > EntriesMax)
             throw new InvalidOperationException($"An append of {entries.Length} entries exceeds the limit of {EntriesMax}.");
 
         var hasOffer = request.Offer > LogIndex.Zero;
-        writer.BeginFrame(hasOffer ? FrameKind.AppendWithOffer : FrameKind.AppendRequest);
         if (hasOffer)
             writer.Index(request.Offer);
         writer.Term(request.Term);
@@ -46,6 +45,8 @@ internal static class AppendCodec
             writer.Bytes(entry.Payload.Span);
             expected = expected.Next;
         }
+
+        return hasOffer ? FrameKind.AppendWithOffer : FrameKind.AppendRequest;
     }
 
     public static AppendRequest ReadRequest(ref ByteReader reader, NodeId from, NodeId to, bool hasOffer)
@@ -77,12 +78,12 @@ internal static class AppendCodec
         return new AppendRequest(from, to, term, previous, entries, commit, round) { Offer = offer };
     }
 
-    public static void Write(ByteWriter writer, AppendAccepted accepted)
+    public static FrameKind Write(ByteWriter writer, AppendAccepted accepted)
     {
-        writer.BeginFrame(FrameKind.AppendAccepted);
         writer.Term(accepted.Term);
         writer.Index(accepted.Matched);
         writer.Varint(accepted.Round);
+        return FrameKind.AppendAccepted;
     }
 
     public static AppendAccepted ReadAccepted(ref ByteReader reader, NodeId from, NodeId to)
@@ -92,13 +93,13 @@ internal static class AppendCodec
         return new AppendAccepted(from, to, term, matched, reader.Varint());
     }
 
-    public static void Write(ByteWriter writer, AppendRejected rejected)
+    public static FrameKind Write(ByteWriter writer, AppendRejected rejected)
     {
-        writer.BeginFrame(FrameKind.AppendRejected);
         writer.Term(rejected.Term);
         writer.Index(rejected.Previous);
         writer.Position(rejected.Hint);
         writer.Varint(rejected.Round);
+        return FrameKind.AppendRejected;
     }
 
     public static AppendRejected ReadRejected(ref ByteReader reader, NodeId from, NodeId to)

@@ -9,9 +9,8 @@ internal static class BackupCodec
 {
     private const int KeyIdBytesMax = 64;
 
-    public static void Write(ByteWriter writer, BackupFrame frame)
+    public static FrameKind Write(ByteWriter writer, BackupFrame frame)
     {
-        writer.BeginFrame(FrameKind.Backup);
         writer.Flag(frame.Settings is not null);
         if (frame.Settings is { } settings)
         {
@@ -22,6 +21,7 @@ internal static class BackupCodec
         writer.Byte((byte)frame.Activity);
         Write(writer, frame.Damage);
         WriteState(writer, frame.State, frame.Acknowledged);
+        return FrameKind.Backup;
     }
 
     public static BackupFrame Read(ref ByteReader reader)

@@ -13,15 +13,15 @@ internal static class ComparisonCodec
 {
     private const int MembersMax = 256;
 
-    public static void Write(ByteWriter writer, HashWantedFrame wanted)
+    public static FrameKind Write(ByteWriter writer, HashWantedFrame wanted)
     {
-        writer.BeginFrame(FrameKind.HashWanted);
         writer.Varint(wanted.Number);
         Write(writer, wanted.Piece.From);
         Write(writer, wanted.Piece.End);
         writer.Index(wanted.Piece.Applied);
         writer.Varint(wanted.Piece.Revision);
         writer.Varint(wanted.Piece.Floor + 1);
+        return FrameKind.HashWanted;
     }
 
     public static HashWantedFrame ReadHashWanted(ref ByteReader reader)
@@ -34,13 +34,13 @@ internal static class ComparisonCodec
         return new HashWantedFrame(number, new HistoryPiece(from, end, applied, reader.VarintLong(), reader.VarintLong() - 1));
     }
 
-    public static void Write(ByteWriter writer, HashFrame answer)
+    public static FrameKind Write(ByteWriter writer, HashFrame answer)
     {
-        writer.BeginFrame(FrameKind.Hash);
         writer.Varint(answer.Number);
         writer.Flag(answer.Hash is not null);
         if (answer.Hash is { } hash)
             writer.UInt128(hash);
+        return FrameKind.Hash;
     }
 
     public static HashFrame ReadHash(ref ByteReader reader)
@@ -49,13 +49,13 @@ internal static class ComparisonCodec
         return new HashFrame(number, reader.Flag() ? reader.UInt128() : null);
     }
 
-    public static void Write(ByteWriter writer, DataDiffersFrame told)
+    public static FrameKind Write(ByteWriter writer, DataDiffersFrame told)
     {
-        writer.BeginFrame(FrameKind.DataDiffers);
         writer.Varint(told.Number);
         writer.Varint((ulong)told.Others.Count);
         foreach (var node in told.Others)
             writer.UInt64(node.Value);
+        return FrameKind.DataDiffers;
     }
 
     public static DataDiffersFrame ReadDataDiffers(ref ByteReader reader)

@@ -9,11 +9,11 @@ namespace Lutra.Node.Peers.Frames;
 /// </summary>
 internal static class ElectionCodec
 {
-    public static void Write(ByteWriter writer, PreVoteRequest request)
+    public static FrameKind Write(ByteWriter writer, PreVoteRequest request)
     {
-        writer.BeginFrame(FrameKind.PreVoteRequest);
         writer.Term(request.Term);
         writer.Position(request.LastEntry);
+        return FrameKind.PreVoteRequest;
     }
 
     public static PreVoteRequest ReadPreVoteRequest(ref ByteReader reader, NodeId from, NodeId to)
@@ -22,11 +22,11 @@ internal static class ElectionCodec
         return new PreVoteRequest(from, to, term, reader.Position());
     }
 
-    public static void Write(ByteWriter writer, PreVoteReply reply)
+    public static FrameKind Write(ByteWriter writer, PreVoteReply reply)
     {
-        writer.BeginFrame(FrameKind.PreVoteReply);
         writer.Term(reply.Term);
         writer.Flag(reply.Granted);
+        return FrameKind.PreVoteReply;
     }
 
     public static PreVoteReply ReadPreVoteReply(ref ByteReader reader, NodeId from, NodeId to)
@@ -35,12 +35,12 @@ internal static class ElectionCodec
         return new PreVoteReply(from, to, term, reader.Flag());
     }
 
-    public static void Write(ByteWriter writer, VoteRequest request)
+    public static FrameKind Write(ByteWriter writer, VoteRequest request)
     {
-        writer.BeginFrame(FrameKind.VoteRequest);
         writer.Term(request.Term);
         writer.Position(request.LastEntry);
         writer.Flag(request.Transfer);
+        return FrameKind.VoteRequest;
     }
 
     public static VoteRequest ReadVoteRequest(ref ByteReader reader, NodeId from, NodeId to)
@@ -50,11 +50,11 @@ internal static class ElectionCodec
         return new VoteRequest(from, to, term, last, reader.Flag());
     }
 
-    public static void Write(ByteWriter writer, VoteReply reply)
+    public static FrameKind Write(ByteWriter writer, VoteReply reply)
     {
-        writer.BeginFrame(FrameKind.VoteReply);
         writer.Term(reply.Term);
         writer.Flag(reply.Granted);
+        return FrameKind.VoteReply;
     }
 
     public static VoteReply ReadVoteReply(ref ByteReader reader, NodeId from, NodeId to)
@@ -63,11 +63,11 @@ internal static class ElectionCodec
         return new VoteReply(from, to, term, reader.Flag());
     }
 
-    public static void Write(ByteWriter writer, TimeoutNow now)
+    public static FrameKind Write(ByteWriter writer, TimeoutNow now)
     {
-        writer.BeginFrame(FrameKind.TimeoutNow);
         writer.Term(now.Term);
         writer.Index(now.LastIndex);
+        return FrameKind.TimeoutNow;
     }
 
     public static TimeoutNow ReadTimeoutNow(ref ByteReader reader, NodeId from, NodeId to)

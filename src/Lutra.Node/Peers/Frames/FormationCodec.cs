@@ -22,10 +22,10 @@ internal static class FormationCodec
 
     public static void Write(ByteWriter writer, FormationMessage message)
     {
+        writer.Byte(KindOf(message));
         switch (message)
         {
             case PeerView peerView:
-                writer.Byte(PeerViewKind);
                 WriteBallot(writer, peerView.Held);
                 writer.Byte(peerView.Settled ? (byte)1 : (byte)0);
                 writer.UInt16(checked((ushort)peerView.Entries.Count));
@@ -37,29 +37,22 @@ internal static class FormationCodec
                 }
                 break;
             case ProposalOffer offer:
-                writer.Byte(ProposalOfferKind);
                 ClusterProposalFormat.Write(writer, offer.ClusterProposal);
                 break;
             case ProposalAccepted stored:
-                writer.Byte(ProposalAcceptedKind);
                 WriteBallot(writer, stored.Ballot);
                 break;
             case ClusterAnnouncement begun:
-                writer.Byte(ClusterAnnouncementKind);
                 ClusterProposalFormat.Write(writer, begun.ClusterProposal);
                 writer.UInt64(begun.At.Value);
                 writer.ShortBytes(begun.Members.Encode());
                 break;
             case JoinRequest asked:
-                writer.Byte(JoinRequestKind);
                 writer.UInt64(asked.KnownAt.Value);
                 break;
             case JoinRefused refused:
-                writer.Byte(JoinRefusedKind);
                 writer.ShortText(TextLimit.Shorten(refused.Reason, JoinRefused.ReasonBytesMax));
                 break;
-            default:
-                throw new System.Diagnostics.UnreachableException($"No encoding for {message}");
         }
     }
 
@@ -80,6 +73,16 @@ internal static class FormationCodec
         reader.ExpectEnd();
         return message;
     }
+
+    private static byte KindOf(FormationMessage message) => message switch
+    {
+        PeerView => PeerViewKind,
+        ProposalOffer => ProposalOfferKind,
+        ProposalAccepted => ProposalAcceptedKind,
+        ClusterAnnouncement => ClusterAnnouncementKind,
+        JoinRequest => JoinRequestKind,
+        JoinRefused => JoinRefusedKind,
+    };
 
     private static void WriteBallot(ByteWriter writer, Ballot ballot)
     {

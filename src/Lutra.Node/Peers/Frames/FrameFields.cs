@@ -9,18 +9,19 @@ namespace Lutra.Node.Peers.Frames;
 /// </summary>
 internal static class FrameFields
 {
-    /// <summary>Starts a frame: reserves its header and writes its kind.</summary>
-    public static void BeginFrame(this ByteWriter writer, FrameKind kind)
+    /// <summary>Leaves room for the header and the kind of a frame, and returns where it begins.</summary>
+    public static int BeginFrame(this ByteWriter writer)
     {
-        writer.Reserved(FrameHeader.SizeBytes);
-        writer.Byte((byte)kind);
+        var start = writer.Length;
+        writer.Reserved(FrameHeader.SizeBytes + sizeof(FrameKind));
+        return start;
     }
 
     /// <summary>
     /// Fills in the header of the frame that began at <paramref name="start"/>. Throws, and removes the frame, if it is longer than peers
     /// accept.
     /// </summary>
-    public static void EndFrame(this ByteWriter writer, int start)
+    public static void EndFrame(this ByteWriter writer, int start, FrameKind kind)
     {
         var frame = writer.WrittenMutable[start..];
         var body = frame[FrameHeader.SizeBytes..];
@@ -30,6 +31,7 @@ internal static class FrameFields
             throw new InvalidOperationException($"A frame of {body.Length} bytes is longer than peers accept ({FrameHeader.BodyBytesMax}).");
         }
 
+        body[0] = (byte)kind;
         FrameHeader.Of(body).Write(frame);
     }
 

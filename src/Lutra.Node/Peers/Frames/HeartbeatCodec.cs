@@ -6,12 +6,12 @@ namespace Lutra.Node.Peers.Frames;
 /// <summary>Heartbeat: term, commit index, round. HeartbeatReply: term, round, and in its second kind the durable index.</summary>
 internal static class HeartbeatCodec
 {
-    public static void Write(ByteWriter writer, Heartbeat heartbeat)
+    public static FrameKind Write(ByteWriter writer, Heartbeat heartbeat)
     {
-        writer.BeginFrame(FrameKind.Heartbeat);
         writer.Term(heartbeat.Term);
         writer.Index(heartbeat.Commit);
         writer.Varint(heartbeat.Round);
+        return FrameKind.Heartbeat;
     }
 
     public static Heartbeat Read(ref ByteReader reader, NodeId from, NodeId to)
@@ -21,13 +21,13 @@ internal static class HeartbeatCodec
         return new Heartbeat(from, to, term, commit, reader.Varint());
     }
 
-    public static void Write(ByteWriter writer, HeartbeatReply reply)
+    public static FrameKind Write(ByteWriter writer, HeartbeatReply reply)
     {
-        writer.BeginFrame(reply.Durable is null ? FrameKind.HeartbeatReply : FrameKind.HeartbeatReplyWithDurable);
         writer.Term(reply.Term);
         writer.Varint(reply.Round);
         if (reply.Durable is { } durable)
             writer.Index(durable);
+        return reply.Durable is null ? FrameKind.HeartbeatReply : FrameKind.HeartbeatReplyWithDurable;
     }
 
     public static HeartbeatReply ReadReply(ref ByteReader reader, NodeId from, NodeId to, bool hasDurable)

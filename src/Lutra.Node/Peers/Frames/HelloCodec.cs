@@ -38,10 +38,9 @@ internal static class HelloCodec
 
     public static void Write(ByteWriter writer, Hello hello)
     {
-        var start = writer.Length;
-        writer.BeginFrame(FrameKind.Hello);
+        var start = writer.BeginFrame();
         WriteFields(writer, hello);
-        writer.EndFrame(start);
+        writer.EndFrame(start, FrameKind.Hello);
     }
 
     private static void WriteFields(ByteWriter writer, Hello hello)
@@ -153,8 +152,7 @@ internal static class HelloCodec
     /// <param name="sender">Null for a receiver whose hello is unknown. It gets only the text.</param>
     public static void WriteRefused(ByteWriter writer, PeerRefusal refusal, Hello? sender)
     {
-        var start = writer.Length;
-        writer.BeginFrame(FrameKind.Refused);
+        var start = writer.BeginFrame();
         writer.Text(TextLimit.Shorten(refusal.Text, RefusalBytesMax));
         if (sender is not null)
         {
@@ -162,7 +160,7 @@ internal static class HelloCodec
             WriteFields(writer, sender);
         }
 
-        writer.EndFrame(start);
+        writer.EndFrame(start, FrameKind.Refused);
     }
 
     public static PeerRefusal ReadRefused(ByteReader reader, out Hello? sender)
@@ -175,10 +173,9 @@ internal static class HelloCodec
 
     public static void WritePing(ByteWriter writer, FrameKind kind, ulong token)
     {
-        var start = writer.Length;
-        writer.BeginFrame(kind);
+        var start = writer.BeginFrame();
         writer.UInt64(token);
-        writer.EndFrame(start);
+        writer.EndFrame(start, kind);
     }
 
     public static ulong ReadPing(ByteReader reader)

@@ -8,9 +8,8 @@ internal static class LatencyCodec
 {
     private const int MembersMax = 256;
 
-    public static void Write(ByteWriter writer, LatencyFrame frame)
+    public static FrameKind Write(ByteWriter writer, LatencyFrame frame)
     {
-        writer.BeginFrame(FrameKind.Latency);
         WriteMillis(writer, frame.PauseMillis);
         WriteMillis(writer, frame.QueueMillis);
         writer.Flag(frame.SyncMillis is not null);
@@ -22,6 +21,8 @@ internal static class LatencyCodec
             writer.UInt64(peer.Value);
             WriteMillis(writer, millis);
         }
+
+        return FrameKind.Latency;
     }
 
     public static LatencyFrame Read(ref ByteReader reader)

@@ -13,9 +13,8 @@ internal static class LeaseFrameCodec
 {
     private const int MessageBytesMax = 1024;
 
-    public static void Write(ByteWriter writer, LeaseFrame frame)
+    public static FrameKind Write(ByteWriter writer, LeaseFrame frame)
     {
-        writer.BeginFrame(FrameKind.Lease);
         writer.Varint(frame.Request);
         writer.Varint((ulong)frame.Questions.Count);
         foreach (var (lease, renews) in frame.Questions)
@@ -23,6 +22,8 @@ internal static class LeaseFrameCodec
             writer.Varint((ulong)lease);
             writer.Flag(renews);
         }
+
+        return FrameKind.Lease;
     }
 
     public static LeaseFrame ReadQuestions(ref ByteReader reader)
@@ -34,9 +35,8 @@ internal static class LeaseFrameCodec
         return new LeaseFrame(request, questions);
     }
 
-    public static void Write(ByteWriter writer, LeaseReplyFrame frame)
+    public static FrameKind Write(ByteWriter writer, LeaseReplyFrame frame)
     {
-        writer.BeginFrame(FrameKind.LeaseReply);
         writer.Varint(frame.Request);
         writer.Varint((ulong)frame.Answers.Count);
         foreach (var answer in frame.Answers)
@@ -52,6 +52,8 @@ internal static class LeaseFrameCodec
             writer.Varint((ulong)answer.TtlSeconds);
             writer.Varint((ulong)answer.RemainingSeconds);
         }
+
+        return FrameKind.LeaseReply;
     }
 
     public static LeaseReplyFrame ReadReply(ref ByteReader reader)

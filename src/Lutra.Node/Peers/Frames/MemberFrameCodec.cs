@@ -23,12 +23,12 @@ internal static class MemberFrameCodec
     private const byte MoveKind = 7;
     private const byte WithUrlsKind = 8;
 
-    public static void Write(ByteWriter writer, MemberChangeFrame frame)
+    public static FrameKind Write(ByteWriter writer, MemberChangeFrame frame)
     {
-        writer.BeginFrame(FrameKind.MemberChange);
         writer.Varint(frame.Request);
         writer.Flag(frame.IsRepeated);
         Write(writer, frame.Change);
+        return FrameKind.MemberChange;
     }
 
     private static void Write(ByteWriter writer, MemberChange change)
@@ -107,16 +107,15 @@ internal static class MemberFrameCodec
         return new MemberChangeFrame(request, isRepeated, attributes is null ? change : new ChangeWithUrls(change, attributes));
     }
 
-    public static void Write(ByteWriter writer, MemberChangeOutcomeFrame frame)
+    public static FrameKind Write(ByteWriter writer, MemberChangeOutcomeFrame frame)
     {
         var answer = frame.Answer;
-        writer.BeginFrame(FrameKind.MemberChangeOutcome);
         writer.Varint(frame.Request);
         if (answer.Error is { } error)
         {
             writer.Byte((byte)(error + 1));
             writer.Text(TextLimit.Shorten(answer.Message ?? "", MessageBytesMax));
-            return;
+            return FrameKind.MemberChangeOutcome;
         }
 
         writer.Byte(0);
@@ -125,6 +124,7 @@ internal static class MemberFrameCodec
         writer.UInt64(answer.Leader?.Value ?? 0);
         writer.Varint(answer.At.Value);
         writer.Bytes(answer.Members.Encode());
+        return FrameKind.MemberChangeOutcome;
     }
 
     public static MemberChangeOutcomeFrame ReadAnswer(ref ByteReader reader)

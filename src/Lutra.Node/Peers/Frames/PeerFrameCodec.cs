@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Lutra.Node.Peers.Messages;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
@@ -13,57 +12,8 @@ internal static class PeerFrameCodec
 {
     public static void Write(ByteWriter writer, PeerFrame frame)
     {
-        var start = writer.Length;
-        switch (frame)
-        {
-            case RaftFrame raft: WriteMessage(writer, raft.Message); break;
-            case ProposeFrame propose: ProposalCodec.Write(writer, propose); break;
-            case ProposeReplyFrame reply: ProposalCodec.Write(writer, reply); break;
-            case LeaseFrame lease: LeaseFrameCodec.Write(writer, lease); break;
-            case LeaseReplyFrame reply: LeaseFrameCodec.Write(writer, reply); break;
-            case MemberChangeFrame change: MemberFrameCodec.Write(writer, change); break;
-            case MemberChangeOutcomeFrame answer: MemberFrameCodec.Write(writer, answer); break;
-            case RoomFrame room:
-                writer.BeginFrame(FrameKind.Room);
-                writer.Flag(room.HasRoom);
-                break;
-            case QuotaFrame quota:
-                writer.BeginFrame(FrameKind.Quota);
-                writer.Flag(quota.IsReached);
-                break;
-            case ReportFrame report: ReportCodec.Write(writer, report); break;
-            case BackupFrame backup: BackupCodec.Write(writer, backup); break;
-            case LatencyFrame latency: LatencyCodec.Write(writer, latency); break;
-            case LagFrame lag:
-                writer.BeginFrame(FrameKind.Lag);
-                writer.Varint(lag.Applied.Value);
-                writer.Varint((ulong)lag.RequestDelayMillis);
-                writer.Varint((ulong)lag.ApplyDelayMillis);
-                break;
-            case HistoryAgesFrame ages:
-                writer.BeginFrame(FrameKind.HistoryAges);
-                HistoryAgesCodec.Write(writer, ages);
-                break;
-            case EvidenceFrame evidence:
-                writer.BeginFrame(FrameKind.Evidence);
-                EvidenceCodec.Write(writer, evidence.Members);
-                break;
-            case FormationFrame formation:
-                writer.BeginFrame(FrameKind.Formation);
-                FormationCodec.Write(writer, formation.Message);
-                break;
-            case TransferBeginFrame begin: TransferCodec.Write(writer, begin); break;
-            case TransferChunkFrame chunk: TransferCodec.Write(writer, chunk); break;
-            case TransferWantedFrame wanted: TransferCodec.Write(writer, wanted); break;
-            case TransferEndedFrame ended: TransferCodec.Write(writer, ended); break;
-            case StateWantedFrame wanted: TransferCodec.Write(writer, wanted); break;
-            case HashWantedFrame wanted: ComparisonCodec.Write(writer, wanted); break;
-            case HashFrame answer: ComparisonCodec.Write(writer, answer); break;
-            case DataDiffersFrame told: ComparisonCodec.Write(writer, told); break;
-            default: throw new UnreachableException($"No encoding for {frame.GetType().Name}.");
-        }
-
-        writer.EndFrame(start);
+        var start = writer.BeginFrame();
+        writer.EndFrame(start, WriteBody(writer, frame));
     }
 
     /// <summary>Reads the complete payload of a frame; throws <see cref="FormatException"/>.</summary>
@@ -115,24 +65,80 @@ internal static class PeerFrameCodec
         return frame;
     }
 
-    private static void WriteMessage(ByteWriter writer, Message message)
+    private static FrameKind WriteBody(ByteWriter writer, PeerFrame frame) => frame switch
     {
-        switch (message)
-        {
-            case AppendRequest request: AppendCodec.Write(writer, request); break;
-            case AppendAccepted accepted: AppendCodec.Write(writer, accepted); break;
-            case AppendRejected rejected: AppendCodec.Write(writer, rejected); break;
-            case Heartbeat heartbeat: HeartbeatCodec.Write(writer, heartbeat); break;
-            case HeartbeatReply reply: HeartbeatCodec.Write(writer, reply); break;
-            case ReadIndexRequest request: ReadIndexCodec.Write(writer, request); break;
-            case ReadIndexReply reply: ReadIndexCodec.Write(writer, reply); break;
-            case PreVoteRequest request: ElectionCodec.Write(writer, request); break;
-            case PreVoteReply reply: ElectionCodec.Write(writer, reply); break;
-            case VoteRequest request: ElectionCodec.Write(writer, request); break;
-            case VoteReply reply: ElectionCodec.Write(writer, reply); break;
-            case TimeoutNow now: ElectionCodec.Write(writer, now); break;
-            case SnapshotOffer offer: TransferCodec.Write(writer, offer); break;
-            default: throw new UnreachableException($"No encoding for {message.GetType().Name}.");
-        }
+        RaftFrame raft => WriteMessage(writer, raft.Message),
+        ProposeFrame propose => ProposalCodec.Write(writer, propose),
+        ProposeReplyFrame reply => ProposalCodec.Write(writer, reply),
+        LeaseFrame lease => LeaseFrameCodec.Write(writer, lease),
+        LeaseReplyFrame reply => LeaseFrameCodec.Write(writer, reply),
+        MemberChangeFrame change => MemberFrameCodec.Write(writer, change),
+        MemberChangeOutcomeFrame answer => MemberFrameCodec.Write(writer, answer),
+        RoomFrame room => WriteFlag(writer, FrameKind.Room, room.HasRoom),
+        QuotaFrame quota => WriteFlag(writer, FrameKind.Quota, quota.IsReached),
+        ReportFrame report => ReportCodec.Write(writer, report),
+        BackupFrame backup => BackupCodec.Write(writer, backup),
+        LatencyFrame latency => LatencyCodec.Write(writer, latency),
+        LagFrame lag => WriteLag(writer, lag),
+        HistoryAgesFrame ages => WriteAges(writer, ages),
+        EvidenceFrame evidence => WriteEvidence(writer, evidence),
+        FormationFrame formation => WriteFormation(writer, formation),
+        TransferBeginFrame begin => TransferCodec.Write(writer, begin),
+        TransferChunkFrame chunk => TransferCodec.Write(writer, chunk),
+        TransferWantedFrame wanted => TransferCodec.Write(writer, wanted),
+        TransferEndedFrame ended => TransferCodec.Write(writer, ended),
+        StateWantedFrame wanted => TransferCodec.Write(writer, wanted),
+        HashWantedFrame wanted => ComparisonCodec.Write(writer, wanted),
+        HashFrame answer => ComparisonCodec.Write(writer, answer),
+        DataDiffersFrame told => ComparisonCodec.Write(writer, told),
+    };
+
+    private static FrameKind WriteMessage(ByteWriter writer, Message message) => message switch
+    {
+        AppendRequest request => AppendCodec.Write(writer, request),
+        AppendAccepted accepted => AppendCodec.Write(writer, accepted),
+        AppendRejected rejected => AppendCodec.Write(writer, rejected),
+        Heartbeat heartbeat => HeartbeatCodec.Write(writer, heartbeat),
+        HeartbeatReply reply => HeartbeatCodec.Write(writer, reply),
+        ReadIndexRequest request => ReadIndexCodec.Write(writer, request),
+        ReadIndexReply reply => ReadIndexCodec.Write(writer, reply),
+        PreVoteRequest request => ElectionCodec.Write(writer, request),
+        PreVoteReply reply => ElectionCodec.Write(writer, reply),
+        VoteRequest request => ElectionCodec.Write(writer, request),
+        VoteReply reply => ElectionCodec.Write(writer, reply),
+        TimeoutNow now => ElectionCodec.Write(writer, now),
+        SnapshotOffer offer => TransferCodec.Write(writer, offer),
+    };
+
+    private static FrameKind WriteFlag(ByteWriter writer, FrameKind kind, bool flag)
+    {
+        writer.Flag(flag);
+        return kind;
+    }
+
+    private static FrameKind WriteLag(ByteWriter writer, LagFrame lag)
+    {
+        writer.Varint(lag.Applied.Value);
+        writer.Varint((ulong)lag.RequestDelayMillis);
+        writer.Varint((ulong)lag.ApplyDelayMillis);
+        return FrameKind.Lag;
+    }
+
+    private static FrameKind WriteAges(ByteWriter writer, HistoryAgesFrame ages)
+    {
+        HistoryAgesCodec.Write(writer, ages);
+        return FrameKind.HistoryAges;
+    }
+
+    private static FrameKind WriteEvidence(ByteWriter writer, EvidenceFrame evidence)
+    {
+        EvidenceCodec.Write(writer, evidence.Members);
+        return FrameKind.Evidence;
+    }
+
+    private static FrameKind WriteFormation(ByteWriter writer, FormationFrame formation)
+    {
+        FormationCodec.Write(writer, formation.Message);
+        return FrameKind.Formation;
     }
 }

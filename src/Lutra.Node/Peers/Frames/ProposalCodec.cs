@@ -15,16 +15,16 @@ internal static class ProposalCodec
 
     private const int MessageBytesMax = 4 * 1024;
 
-    public static void Write(ByteWriter writer, ProposeFrame propose)
+    public static FrameKind Write(ByteWriter writer, ProposeFrame propose)
     {
         RequireFew(propose.Commands.Count);
-        writer.BeginFrame(FrameKind.Propose);
         writer.Varint(propose.Request);
         writer.Term(propose.Term);
         writer.Varint((ulong)propose.Commands.Count);
         writer.Reserve(propose.Commands.Sum(command => ByteReader.VarintBytesMax + command.Length));
         for (var place = 0; place < propose.Commands.Count; place++)
             writer.Bytes(propose.Commands[place].Span);
+        return FrameKind.Propose;
     }
 
     public static ProposeFrame ReadPropose(ref ByteReader reader)
@@ -37,10 +37,9 @@ internal static class ProposalCodec
         return new ProposeFrame(request, term, commands);
     }
 
-    public static void Write(ByteWriter writer, ProposeReplyFrame reply)
+    public static FrameKind Write(ByteWriter writer, ProposeReplyFrame reply)
     {
         RequireFew(reply.Results.Count);
-        writer.BeginFrame(FrameKind.ProposeReply);
         writer.Varint(reply.Request);
         writer.Varint((ulong)reply.Results.Count);
         for (var place = 0; place < reply.Results.Count; place++)
@@ -57,6 +56,8 @@ internal static class ProposalCodec
             if (result.Message is { } message)
                 writer.Text(TextLimit.Shorten(message, MessageBytesMax));
         }
+
+        return FrameKind.ProposeReply;
     }
 
     public static ProposeReplyFrame ReadReply(ref ByteReader reader)

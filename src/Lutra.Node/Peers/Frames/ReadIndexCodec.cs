@@ -8,11 +8,11 @@ namespace Lutra.Node.Peers.Frames;
 /// </summary>
 internal static class ReadIndexCodec
 {
-    public static void Write(ByteWriter writer, ReadIndexRequest request)
+    public static FrameKind Write(ByteWriter writer, ReadIndexRequest request)
     {
-        writer.BeginFrame(FrameKind.ReadIndexRequest);
         writer.Term(request.Term);
         writer.Varint(request.Read);
+        return FrameKind.ReadIndexRequest;
     }
 
     public static ReadIndexRequest ReadRequest(ref ByteReader reader, NodeId from, NodeId to)
@@ -21,14 +21,14 @@ internal static class ReadIndexCodec
         return new ReadIndexRequest(from, to, term, reader.Varint());
     }
 
-    public static void Write(ByteWriter writer, ReadIndexReply reply)
+    public static FrameKind Write(ByteWriter writer, ReadIndexReply reply)
     {
-        writer.BeginFrame(FrameKind.ReadIndexReply);
         writer.Term(reply.Term);
         writer.Varint(reply.Read);
         writer.Flag(reply.Index is not null);
         if (reply.Index is { } index)
             writer.Index(index);
+        return FrameKind.ReadIndexReply;
     }
 
     public static ReadIndexReply ReadReply(ref ByteReader reader, NodeId from, NodeId to)

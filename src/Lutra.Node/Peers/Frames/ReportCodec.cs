@@ -6,13 +6,13 @@ namespace Lutra.Node.Peers.Frames;
 /// <summary>A flag: for root; a flag: the report follows; the report as bytes.</summary>
 internal static class ReportCodec
 {
-    public static void Write(ByteWriter writer, ReportFrame report)
+    public static FrameKind Write(ByteWriter writer, ReportFrame report)
     {
-        writer.BeginFrame(FrameKind.Report);
         writer.Flag(report.IsForRoot);
         writer.Flag(report.Json is not null);
         if (report.Json is { } json)
             writer.Bytes(json.Span);
+        return FrameKind.Report;
     }
 
     public static ReportFrame Read(ref ByteReader reader)

@@ -18,12 +18,12 @@ internal static class TransferCodec
     private const int FileBytesMin = 6;
     private const int ReasonBytesMax = 4 * 1024;
 
-    public static void Write(ByteWriter writer, SnapshotOffer offer)
+    public static FrameKind Write(ByteWriter writer, SnapshotOffer offer)
     {
-        writer.BeginFrame(FrameKind.SnapshotOffer);
         writer.Term(offer.Term);
         writer.Position(offer.Position);
         writer.Configuration(offer.Configuration);
+        return FrameKind.SnapshotOffer;
     }
 
     public static SnapshotOffer ReadOffer(ref ByteReader reader, NodeId from, NodeId to)
@@ -33,12 +33,11 @@ internal static class TransferCodec
         return new SnapshotOffer(from, to, term, position, reader.Configuration());
     }
 
-    public static void Write(ByteWriter writer, TransferBeginFrame begin)
+    public static FrameKind Write(ByteWriter writer, TransferBeginFrame begin)
     {
         if (begin.Files.Count > FilesMax)
             throw new InvalidOperationException($"A transfer of {begin.Files.Count} files exceeds the limit of {FilesMax}.");
 
-        writer.BeginFrame(FrameKind.TransferBegin);
         writer.Varint(begin.Transfer);
         writer.Term(begin.Term);
         writer.Position(begin.Position);
@@ -50,6 +49,8 @@ internal static class TransferCodec
             writer.Varint((ulong)file.LengthBytes);
             writer.UInt32(file.Checksum);
         }
+
+        return FrameKind.TransferBegin;
     }
 
     public static TransferBeginFrame ReadBegin(ref ByteReader reader)
@@ -69,13 +70,13 @@ internal static class TransferCodec
         return new TransferBeginFrame(transfer, term, position, configuration, files);
     }
 
-    public static void Write(ByteWriter writer, TransferChunkFrame chunk)
+    public static FrameKind Write(ByteWriter writer, TransferChunkFrame chunk)
     {
-        writer.BeginFrame(FrameKind.TransferChunk);
         writer.Varint(chunk.Transfer);
         writer.Varint((ulong)chunk.File);
         writer.Varint((ulong)chunk.OffsetBytes);
         writer.Bytes(chunk.Bytes.Span);
+        return FrameKind.TransferChunk;
     }
 
     public static TransferChunkFrame ReadChunk(ref ByteReader reader)
@@ -86,12 +87,12 @@ internal static class TransferCodec
         return new TransferChunkFrame(transfer, file, offset, reader.Bytes());
     }
 
-    public static void Write(ByteWriter writer, TransferWantedFrame wanted)
+    public static FrameKind Write(ByteWriter writer, TransferWantedFrame wanted)
     {
-        writer.BeginFrame(FrameKind.TransferWanted);
         writer.Varint(wanted.Transfer);
         writer.Varint((ulong)wanted.File);
         writer.Varint((ulong)wanted.OffsetBytes);
+        return FrameKind.TransferWanted;
     }
 
     public static TransferWantedFrame ReadWanted(ref ByteReader reader)
@@ -101,11 +102,11 @@ internal static class TransferCodec
         return new TransferWantedFrame(transfer, file, reader.VarintLong());
     }
 
-    public static void Write(ByteWriter writer, TransferEndedFrame ended)
+    public static FrameKind Write(ByteWriter writer, TransferEndedFrame ended)
     {
-        writer.BeginFrame(FrameKind.TransferEnded);
         writer.Varint(ended.Transfer);
         writer.Text(TextLimit.Shorten(ended.Reason, ReasonBytesMax));
+        return FrameKind.TransferEnded;
     }
 
     public static TransferEndedFrame ReadEnded(ref ByteReader reader)
@@ -114,12 +115,12 @@ internal static class TransferCodec
         return new TransferEndedFrame(transfer, reader.Text(ReasonBytesMax));
     }
 
-    public static void Write(ByteWriter writer, StateWantedFrame wanted)
+    public static FrameKind Write(ByteWriter writer, StateWantedFrame wanted)
     {
-        writer.BeginFrame(FrameKind.StateWanted);
         writer.Varint(wanted.Transfer);
         writer.Varint(wanted.AtLeast.Value);
         writer.Position(wanted.Committed);
+        return FrameKind.StateWanted;
     }
 
     public static StateWantedFrame ReadStateWanted(ref ByteReader reader)

@@ -4,7 +4,7 @@ using Lutra.Raft;
 namespace Lutra.Node.Peers.Messages;
 
 /// <summary>A message about creating or joining a cluster, encoded by <see cref="FormationCodec"/>.</summary>
-internal abstract record FormationMessage;
+internal closed record FormationMessage;
 
 /// <summary>
 /// The sender's view of its peer list: which node answers at each address. Sent to every peer until the sender belongs to a cluster.

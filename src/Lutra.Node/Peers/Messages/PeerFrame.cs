@@ -4,7 +4,7 @@ using Lutra.Raft;
 namespace Lutra.Node.Peers.Messages;
 
 /// <summary>All frames that nodes exchange after the <see cref="Hello"/>.</summary>
-internal abstract record PeerFrame;
+internal closed record PeerFrame;
 
 /// <summary>A message of the Raft core.</summary>
 internal sealed record RaftFrame(Message Message) : PeerFrame;
