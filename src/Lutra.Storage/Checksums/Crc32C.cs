@@ -1,67 +1,42 @@
 using System.Buffers.Binary;
+using System.IO.Hashing;
 using System.Numerics;
-using System.Runtime.InteropServices;
-using System.Runtime.Intrinsics.X86;
 
 namespace Lutra.Storage.Checksums;
 
 /// <summary>CRC-32C (Castagnoli; RFC 3720, appendix B.4). All files and peer frames use it.</summary>
 internal static class Crc32C
 {
-    // x64 processors begin a checksum instruction in each cycle and end it three cycles later. Three parts at a time keep them busy.
-    private const int PartWords = 32;
+    // For fewer bytes, the calls of a resumed hasher cost more than its vectors save.
+    private const int HasherBytesMin = 256;
 
-    private static readonly uint[] afterPart = AfterZeros(PartWords);
+    [ThreadStatic]
+    private static Crc32? hasher;
 
-    public static uint Compute(ReadOnlySpan<byte> bytes) => Extend(0, bytes);
+    public static uint Compute(ReadOnlySpan<byte> bytes) => Crc32.HashToUInt32(Crc32ParameterSet.Crc32C, bytes);
 
     /// <summary>The checksum of the bytes that <paramref name="checksum"/> covers, followed by <paramref name="bytes"/>.</summary>
     public static uint Extend(uint checksum, ReadOnlySpan<byte> bytes)
     {
+        if (bytes.Length >= HasherBytesMin)
+            return ExtendWithHasher(checksum, bytes);
         var state = ~checksum;
-        var words = MemoryMarshal.Cast<byte, ulong>(bytes);
-        var rest = bytes[(words.Length * sizeof(ulong))..];
-        if (Sse42.X64.IsSupported)
-        {
-            for (; words.Length >= 3 * PartWords; words = words[(3 * PartWords)..])
-                state = OfThreeParts(state, words[..(3 * PartWords)]);
-        }
-        foreach (var word in words)
-            state = BitOperations.Crc32C(state, BitConverter.IsLittleEndian ? word : BinaryPrimitives.ReverseEndianness(word));
-        foreach (var value in rest)
+        for (; bytes.Length >= sizeof(ulong); bytes = bytes[sizeof(ulong)..])
+            state = BitOperations.Crc32C(state, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
+        foreach (var value in bytes)
             state = BitOperations.Crc32C(state, value);
         return ~state;
     }
 
-    private static uint OfThreeParts(uint state, ReadOnlySpan<ulong> words)
+    // A hasher cannot start from a checksum. But a CRC is linear, so an XOR of the checksum into the first four bytes has the same effect.
+    private static uint ExtendWithHasher(uint checksum, ReadOnlySpan<byte> bytes)
     {
-        ulong first = state;
-        ulong second = 0;
-        ulong third = 0;
-        for (var i = 0; i < PartWords; i++)
-        {
-            first = Sse42.X64.Crc32(first, words[i]);
-            second = Sse42.X64.Crc32(second, words[PartWords + i]);
-            third = Sse42.X64.Crc32(third, words[(2 * PartWords) + i]);
-        }
-        return SkipPart(SkipPart((uint)first) ^ (uint)second) ^ (uint)third;
-    }
-
-    /// <summary>The state after a part of zeros. Each bit of it depends on the bits before by XOR alone, so the four bytes add up.</summary>
-    private static uint SkipPart(uint state) =>
-        afterPart[state & 0xFF] ^ afterPart[256 + ((state >> 8) & 0xFF)] ^ afterPart[512 + ((state >> 16) & 0xFF)] ^ afterPart[768 + (state >> 24)];
-
-    /// <summary>For each value of each of the four bytes of a state: the state after this many words of zeros.</summary>
-    private static uint[] AfterZeros(int words)
-    {
-        var table = new uint[4 * 256];
-        for (var i = 0; i < table.Length; i++)
-        {
-            var state = (uint)(i & 0xFF) << (8 * (i >> 8));
-            for (var word = 0; word < words; word++)
-                state = BitOperations.Crc32C(state, 0UL);
-            table[i] = state;
-        }
-        return table;
+        Span<byte> first = stackalloc byte[sizeof(uint)];
+        BinaryPrimitives.WriteUInt32LittleEndian(first, BinaryPrimitives.ReadUInt32LittleEndian(bytes) ^ checksum);
+        var crc = hasher ??= new Crc32(Crc32ParameterSet.Crc32C);
+        crc.Reset();
+        crc.Append(first);
+        crc.Append(bytes[sizeof(uint)..]);
+        return crc.GetCurrentHashAsUInt32();
     }
 }

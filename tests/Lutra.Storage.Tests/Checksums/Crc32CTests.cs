@@ -23,7 +23,7 @@ public sealed class Crc32CTests
     [Fact]
     public void Extending_equals_computing_over_the_whole_at_every_cut()
     {
-        var bytes = Enumerable.Range(0, 100).Select(i => (byte)(i * 7)).ToArray();
+        var bytes = Enumerable.Range(0, 1000).Select(i => (byte)(i * 7)).ToArray();
         for (var cut = 0; cut <= bytes.Length; cut++)
             Assert.Equal(Crc32C.Compute(bytes), Crc32C.Extend(Crc32C.Compute(bytes.AsSpan(0, cut)), bytes.AsSpan(cut)));
     }
