@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 using Lutra.Server.Auth;
 using Lutra.Server.Calls.Auth;
@@ -25,7 +26,6 @@ internal sealed class CredentialsTarget : FuzzTarget
 
     // In the middle of 2026, whatever the clock says.
     private readonly Jwt jwt = new(sharedKey, new FrozenTime());
-    private readonly JwtKey key = new(sharedKey);
 
     public override string Name => "credentials";
 
@@ -76,7 +76,7 @@ internal sealed class CredentialsTarget : FuzzTarget
         var signed = end < 0
             ? System.Buffers.Text.Base64Url.EncodeToString(texts)
             : $"{System.Buffers.Text.Base64Url.EncodeToString(texts[..end])}.{System.Buffers.Text.Base64Url.EncodeToString(texts[(end + 1)..])}";
-        return $"{signed}.{System.Buffers.Text.Base64Url.EncodeToString(key.Sign(Encoding.ASCII.GetBytes(signed)))}";
+        return $"{signed}.{System.Buffers.Text.Base64Url.EncodeToString(HMACSHA256.HashData(shared, Encoding.ASCII.GetBytes(signed)))}";
     }
 
     private sealed class FrozenTime : TimeProvider

@@ -22,7 +22,9 @@ public sealed class JwtTests
     {
         using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var key = new JwtKey(new JwtOptions("ES256", Saved(pair.ExportSubjectPublicKeyInfoPem()), Saved(pair.ExportPkcs8PrivateKeyPem()), TimeSpan.FromMinutes(5)));
-        Assert.True(pair.VerifyData("text"u8, key.Sign("text"u8), HashAlgorithmName.SHA256));
+        var parts = key.Sign("""{"exp":1}""").Split('.');
+        var signed = Encoding.ASCII.GetBytes($"{parts[0]}.{parts[1]}");
+        Assert.True(pair.VerifyData(signed, Base64Url.DecodeFromChars(parts[2]), HashAlgorithmName.SHA256));
 
         byte[] Saved(string pem) =>
             encoding == "der" ? Convert.FromBase64String(pem[PemEncoding.Find(pem).Base64Data]) : Encoding.GetEncoding(encoding).GetBytes(start + pem);
@@ -60,9 +62,35 @@ public sealed class JwtTests
         // RFC 7515, appendix A.1: the key and the signature of HS256. Its claims are of another kind, so they name no user.
         var key = Base64Url.DecodeFromChars("AyM1SysPpbyDfgZld3umj1qzKObwVMkoqQ-EstJQLr_T-1qS0gZH75aKtMN3Yj0iPS4hcgUuTwjAzZr1Z9CAow");
         using var used = new JwtKey(new JwtOptions("HS256", null, key, TimeSpan.FromMinutes(5)));
-        var signed = "eyJ0eXAiOiJKV1QiLA0KICJhbGciOiJIUzI1NiJ9.eyJpc3MiOiJqb2UiLA0KICJleHAiOjEzMDA4MTkzODAsDQogImh0dHA6Ly9leGFtcGxlLmNvbS9pc19yb290Ijp0cnVlfQ"u8;
-        Assert.True(used.Verify(signed, Base64Url.DecodeFromChars("dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk")));
-        Assert.False(used.Verify(signed, Base64Url.DecodeFromChars("dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjAk")));
+        var signed = "eyJ0eXAiOiJKV1QiLA0KICJhbGciOiJIUzI1NiJ9.eyJpc3MiOiJqb2UiLA0KICJleHAiOjEzMDA4MTkzODAsDQogImh0dHA6Ly9leGFtcGxlLmNvbS9pc19yb290Ijp0cnVlfQ";
+        Assert.NotNull(used.Verify($"{signed}.dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk"));
+        Assert.Null(used.Verify($"{signed}.dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjAk"));
+    }
+
+    [Theory]
+    [InlineData("HS256", 6)]
+    [InlineData("HS512", 6)]
+    [InlineData("HS256", 65)]
+    [InlineData("HS384", 65)]
+    public void A_shared_secret_of_any_length_gives_the_standard_signature(string method, int bytes)
+    {
+        var secret = Encoding.ASCII.GetBytes(new string('s', bytes));
+        var hash = new HashAlgorithmName($"SHA{method[2..]}");
+        using var key = new JwtKey(new JwtOptions(method, null, secret, TimeSpan.FromMinutes(5)));
+        var parts = key.Sign("""{"exp":1}""").Split('.');
+        var signed = Encoding.ASCII.GetBytes($"{parts[0]}.{parts[1]}");
+        Assert.Equal(Base64Url.EncodeToString(CryptographicOperations.HmacData(hash, secret, signed)), parts[2]);
+        Assert.Equal(Convert.ToHexStringLower(CryptographicOperations.HmacData(hash, secret, "key"u8), 0, 4), key.Fingerprint());
+    }
+
+    [Theory]
+    [InlineData("1000.0")]
+    [InlineData("1e3")]
+    [InlineData("\"1000\"")]
+    public void An_expiry_in_another_notation_still_ends_the_token(string expiry)
+    {
+        using var jwt = new Jwt(new JwtOptions("HS256", null, new byte[32], TimeSpan.FromMinutes(5)), new ManualTime());
+        Assert.Null(jwt.Read(Signed($$"""{"username":"u","revision":1,"exp":{{expiry}}}""")));
     }
 
     [Fact]
@@ -97,9 +125,7 @@ public sealed class JwtTests
     {
         var options = new JwtOptions("HS256", null, new byte[32], TimeSpan.FromMinutes(5));
         using var jwt = new Jwt(options, new ManualTime());
-        using var key = new JwtKey(options);
-        var signed = $"{Part("""{"alg":"HS256"}""")}.{Part(claims)}";
-        Assert.Null(jwt.Read($"{signed}.{Base64Url.EncodeToString(key.Sign(Encoding.ASCII.GetBytes(signed)))}"));
+        Assert.Null(jwt.Read(Signed(claims)));
     }
 
     [Fact]
@@ -107,9 +133,7 @@ public sealed class JwtTests
     {
         var options = new JwtOptions("HS256", null, new byte[32], TimeSpan.FromMinutes(5));
         using var jwt = new Jwt(options, new ManualTime());
-        using var key = new JwtKey(options);
-        var signed = $"{Part("""{"alg":"HS256"}""")}.{Part("""{"username":"u","revision":1,"nbf":1}""")}";
-        Assert.Equal(("u", 1UL), UserOf(jwt.Read($"{signed}.{Base64Url.EncodeToString(key.Sign(Encoding.ASCII.GetBytes(signed)))}")));
+        Assert.Equal(("u", 1UL), UserOf(jwt.Read(Signed("""{"username":"u","revision":1,"nbf":1}"""))));
     }
 
     [Theory]
@@ -217,6 +241,12 @@ public sealed class JwtTests
         if (RsaPrivate is not null)
             key.ImportFromPem(RsaPrivate);
         return export(key);
+    }
+
+    private static string Signed(string claims)
+    {
+        var signed = $"{Part("""{"alg":"HS256"}""")}.{Part(claims)}";
+        return $"{signed}.{Base64Url.EncodeToString(HMACSHA256.HashData(new byte[32], Encoding.ASCII.GetBytes(signed)))}";
     }
 
     private static ReadOnlyMemory<byte> Bytes(string text) => Encoding.ASCII.GetBytes(text);

@@ -1,18 +1,33 @@
+using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using System.Text.Json;
 using Lutra.Server.Auth;
 using Lutra.Tls;
+using Microsoft.IdentityModel.JsonWebTokens;
+using Microsoft.IdentityModel.Tokens;
 
 namespace Lutra.Server.Calls.Auth;
 
-/// <summary>Signs tokens and verifies signatures. Thread-safe.</summary>
+/// <summary>
+/// Signs tokens and verifies them. The node's own settings choose the algorithm, never the token's header, so that neither an unsigned
+/// token nor one signed with the public key as a shared secret is accepted. Thread-safe.
+/// </summary>
 internal sealed class JwtKey : IDisposable
 {
-    private readonly HashAlgorithmName hash;
-    private readonly RSA? rsa;
-    private readonly RSASignaturePadding padding = RSASignaturePadding.Pkcs1;
-    private readonly ECDsa? curve;
-    private readonly byte[]? shared;
+    private const int TokenLengthMax = 8 * 1024;
+
+    // The library refuses short secrets, which etcd takes. HMAC pads a secret with zeros to at least this size, so we may do so first.
+    private const int SecretBytesMin = 64;
+
+    private static readonly JsonWebTokenHandler Handler = new() { SetDefaultTimesOnTokenCreation = false };
+
+    private readonly SigningCredentials credentials;
+    private readonly SignatureProvider verifier;
+
+    // Null for a shared secret.
+    private readonly AsymmetricAlgorithm? pair;
 
     // OpenSSL's RSA and ECDSA objects may sign only on one thread at a time.
     private readonly Lock signing = new();
@@ -20,34 +35,29 @@ internal sealed class JwtKey : IDisposable
     /// <summary>Throws <see cref="FormatException"/> for an unknown method or keys that do not fit it.</summary>
     public JwtKey(JwtOptions options)
     {
-        Method = options.SignMethod;
-        hash = Method.Length == 5 && Method != "EdDSA" ? HashOf(Method[2..]) : throw Unknown(Method);
+        Method = Checked(options.SignMethod);
         CanSign = options.PrivateKey is not null;
         try
         {
-            switch (Method[..2])
+            pair = Method[0] == 'H' ? null : PairOf(options);
+            SecurityKey key = pair switch
             {
-                case "RS" or "PS":
-                    rsa = RsaOf(options);
-                    padding = Method[0] == 'P' ? RSASignaturePadding.Pss : RSASignaturePadding.Pkcs1;
-                    break;
-                case "ES":
-                    curve = CurveOf(options);
-                    if (curve.KeySize != CurveBitsOf(Method))
-                        throw new FormatException($"{Method} needs a key of {CurveBitsOf(Method)} bits, but this one has {curve.KeySize}");
-                    break;
-                case "HS":
-                    shared = options.PrivateKey is { Length: > 0 } bytes ? bytes.ToArray() : throw new FormatException($"{Method} needs a priv-key with the shared secret");
-                    break;
-                default:
-                    throw Unknown(Method);
-            }
+                RSA rsa => new RsaSecurityKey(rsa),
+                ECDsa curve => new ECDsaSecurityKey(curve),
+                _ => new SymmetricSecurityKey(SecretOf(options)),
+            };
+
+            // The library's shared cache would keep the key after it is disposed.
+            key.CryptoProviderFactory = new CryptoProviderFactory { CacheSignatureProviders = false };
+            credentials = new SigningCredentials(key, Method);
+            verifier = key.CryptoProviderFactory.CreateForVerifying(key, Method);
 
             // Signing once finds a public key in place of the private one at startup, not at the first login.
             if (CanSign)
-                Sign([]);
+                Sign("""{"exp":0}""");
         }
-        catch (Exception broken) when (broken is CryptographicException or ArgumentException or PlatformNotSupportedException)
+        catch (Exception broken) when (
+            broken is CryptographicException or ArgumentException or NotSupportedException or InvalidOperationException)
         {
             throw new FormatException($"the keys for {Method} cannot be used: {broken.Message}", broken);
         }
@@ -57,114 +67,86 @@ internal sealed class JwtKey : IDisposable
 
     public bool CanSign { get; }
 
-    public byte[] Sign(ReadOnlySpan<byte> bytes)
+    /// <param name="claims">A JSON object.</param>
+    public string Sign(string claims)
     {
-        if (shared is not null)
-            return Mac(bytes);
         lock (signing)
-            return rsa is not null ? rsa.SignData(bytes.ToArray(), hash, padding) : curve!.SignData(bytes, hash);
+            return Handler.CreateToken(claims, credentials);
     }
 
-    public bool Verify(ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> signature)
+    /// <returns>Null unless the token is well-formed, and signed with this key and method.</returns>
+    public JsonWebToken? Verify(string text)
     {
-        if (shared is not null)
-            return CryptographicOperations.FixedTimeEquals(Mac(bytes), signature);
+        if (text.Length > TokenLengthMax || text.Split('.') is not [var head, var claims, var signature])
+            return null;
         try
         {
-            return rsa is not null ? rsa.VerifyData(bytes, signature, hash, padding) : curve!.VerifyData(bytes, signature, hash);
+            if (!verifier.Verify(Encoding.UTF8.GetBytes($"{head}.{claims}"), Base64Url.DecodeFromChars(signature)))
+                return null;
+            var token = new JsonWebToken(text);
+            return token.Alg == Method && !token.TryGetHeaderValue<object>("crit", out _) ? token : null;
         }
-        catch (CryptographicException)
+        catch (Exception broken) when (broken is ArgumentException or FormatException or JsonException or CryptographicException)
         {
-            return false;
+            return null;
         }
     }
 
     /// <summary>Equal for keys that verify the same tokens. It reveals no more of a shared secret than a token does.</summary>
     public string Fingerprint() => Convert.ToHexStringLower(
-        shared is null ? SHA256.HashData(rsa?.ExportSubjectPublicKeyInfo() ?? curve!.ExportSubjectPublicKeyInfo()) : Mac("key"u8), 0, 4);
+        pair is null ? verifier.Sign([.. "key"u8]) : SHA256.HashData(pair.ExportSubjectPublicKeyInfo()), 0, 4);
 
     public void Dispose()
     {
-        rsa?.Dispose();
-        curve?.Dispose();
+        verifier.Dispose();
+        pair?.Dispose();
     }
 
-    private byte[] Mac(ReadOnlySpan<byte> bytes) => Method switch
+    private static string Checked(string method) => method switch
     {
-        "HS256" => HMACSHA256.HashData(shared!, bytes),
-        "HS384" => HMACSHA384.HashData(shared!, bytes),
-        _ => HMACSHA512.HashData(shared!, bytes),
+        "EdDSA" => throw new FormatException(
+            ".NET does not support the sign-method EdDSA; use ES256, RS256, PS256 or HS256 (or 384, 512)"),
+        ['R' or 'P' or 'E' or 'H', 'S', .. "256" or "384" or "512"] => method,
+        _ => throw new FormatException($"the sign-method \"{method}\" is unknown; use RS, PS, ES or HS, followed by 256, 384 or 512"),
     };
 
-    private static RSA RsaOf(JwtOptions options)
+    private static byte[] SecretOf(JwtOptions options) => options.PrivateKey is { Length: > 0 } secret
+        ? [.. secret.Span, .. new byte[Math.Max(0, SecretBytesMin - secret.Length)]]
+        : throw new FormatException($"{options.SignMethod} needs a priv-key with the shared secret");
+
+    private static AsymmetricAlgorithm PairOf(JwtOptions options)
     {
-        if (options.PrivateKey is not { } own)
-            return PublicRsaOf(options);
-        var key = RSA.Create();
-        key.ImportFromPem(PrivateText(own));
-        RequirePair(options, key, PublicRsaOf);
+        var method = options.SignMethod;
+        var pair = options.PrivateKey is { } own ? Import(method, PemText.Decode(own.ToArray(), PemText.PrivateKey)) : PublicKeyOf(options);
+        if (options is { PrivateKey: not null, PublicKey: not null })
+        {
+            using var shown = PublicKeyOf(options);
+            if (!pair.ExportSubjectPublicKeyInfo().SequenceEqual(shown.ExportSubjectPublicKeyInfo()))
+                throw new FormatException("the pub-key does not match the priv-key, so other nodes would refuse this node's tokens");
+        }
+
+        var curveBits = method[2..] switch { "256" => 256, "384" => 384, _ => 521 };
+        if (pair is ECDsa && pair.KeySize != curveBits)
+            throw new FormatException($"{method} needs a key of {curveBits} bits, but this one has {pair.KeySize}");
+        return pair;
+    }
+
+    private static AsymmetricAlgorithm PublicKeyOf(JwtOptions options)
+    {
+        var given = options.PublicKey ?? throw new FormatException($"{options.SignMethod} needs a pub-key or a priv-key");
+        var pem = PemText.Decode(given.ToArray(), PemText.PublicKey);
+        if (!pem.Contains("BEGIN CERTIFICATE", StringComparison.Ordinal))
+            return Import(options.SignMethod, pem);
+        using var certificate = X509Certificate2.CreateFromPem(pem);
+        return options.SignMethod[0] == 'E'
+            ? certificate.GetECDsaPublicKey() ?? throw new FormatException("the certificate has no elliptic curve key")
+            : certificate.GetRSAPublicKey() ?? throw new FormatException("the certificate has no RSA key");
+    }
+
+    private static AsymmetricAlgorithm Import(string method, string pem)
+    {
+        AsymmetricAlgorithm key = method[0] == 'E' ? ECDsa.Create() : RSA.Create();
+        key.ImportFromPem(pem);
         return key;
     }
-
-    private static RSA PublicRsaOf(JwtOptions options)
-    {
-        if (CertificateOf(options) is { } certificate)
-            return certificate.GetRSAPublicKey() ?? throw new FormatException("the certificate has no RSA key");
-        var key = RSA.Create();
-        key.ImportFromPem(PublicText(options));
-        return key;
-    }
-
-    private static ECDsa CurveOf(JwtOptions options)
-    {
-        if (options.PrivateKey is not { } own)
-            return PublicCurveOf(options);
-        var key = ECDsa.Create();
-        key.ImportFromPem(PrivateText(own));
-        RequirePair(options, key, PublicCurveOf);
-        return key;
-    }
-
-    private static ECDsa PublicCurveOf(JwtOptions options)
-    {
-        if (CertificateOf(options) is { } certificate)
-            return certificate.GetECDsaPublicKey() ?? throw new FormatException("the certificate has no elliptic curve key");
-        var key = ECDsa.Create();
-        key.ImportFromPem(PublicText(options));
-        return key;
-    }
-
-    private static void RequirePair(JwtOptions options, AsymmetricAlgorithm own, Func<JwtOptions, AsymmetricAlgorithm> readPublic)
-    {
-        if (options.PublicKey is null)
-            return;
-        using var shown = readPublic(options);
-        if (!own.ExportSubjectPublicKeyInfo().AsSpan().SequenceEqual(shown.ExportSubjectPublicKeyInfo()))
-            throw new FormatException("the pub-key does not match the priv-key, so other nodes would refuse this node's tokens");
-    }
-
-    private static X509Certificate2? CertificateOf(JwtOptions options) =>
-        PublicText(options) is var text && text.Contains("BEGIN CERTIFICATE", StringComparison.Ordinal) ? X509Certificate2.CreateFromPem(text) : null;
-
-    private static string PublicText(JwtOptions options) =>
-        options.PublicKey is { } given
-            ? PemText.Decode(given.ToArray(), PemText.PublicKey)
-            : throw new FormatException($"{options.SignMethod} needs a pub-key or a priv-key");
-
-    private static string PrivateText(ReadOnlyMemory<byte> key) => PemText.Decode(key.ToArray(), PemText.PrivateKey);
-
-    private static HashAlgorithmName HashOf(string bits) => bits switch
-    {
-        "256" => HashAlgorithmName.SHA256,
-        "384" => HashAlgorithmName.SHA384,
-        "512" => HashAlgorithmName.SHA512,
-        _ => throw new FormatException("the sign-method of tokens must end in 256, 384 or 512, such as RS256"),
-    };
-
-    private static int CurveBitsOf(string method) => method[2..] switch { "256" => 256, "384" => 384, _ => 521 };
-
-    private static FormatException Unknown(string method) => new(
-        method == "EdDSA"
-            ? ".NET does not support the sign-method EdDSA; use ES256, RS256, PS256 or HS256 (or 384, 512)"
-            : $"the sign-method \"{method}\" is unknown; use RS, PS, ES or HS, followed by 256, 384 or 512");
 }
