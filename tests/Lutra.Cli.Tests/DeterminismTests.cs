@@ -25,12 +25,10 @@ public sealed class DeterminismTests
     {
         var program = Path.Combine(AppContext.BaseDirectory, "lutra.dll");
         string[] arguments = [program, "sim", $"--seeds={Seeds}", "--seconds=8", "--fingerprints", jobs];
-        var start = new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true };
+        var start = new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
         foreach (var (name, value) in settings)
             start.Environment[name] = value;
-        using var process = Process.Start(start)!;
-        var output = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
-        await process.WaitForExitAsync(TestContext.Current.CancellationToken);
-        return output.Split('\n');
+        var ran = await Process.RunAndCaptureTextAsync(start, TestContext.Current.CancellationToken);
+        return ran.StandardOutput.Split('\n');
     }
 }

@@ -136,12 +136,12 @@ internal sealed partial class LutraProcess : IDisposable
     }
 
     /// <summary>Sends SIGTERM.</summary>
-    public void Terminate() => Signal(15);
+    public void Terminate() => Signal(PosixSignal.SIGTERM);
 
     /// <summary>Sends SIGSTOP and waits for its delivery. The process pauses until <see cref="Continue"/>.</summary>
     public void Pause()
     {
-        Signal(19);
+        Signal((PosixSignal)19); // SIGSTOP has no name in .NET.
 
         // The other threads keep serving requests until the one that receives the signal is scheduled.
         if (!SpinWait.SpinUntil(IsStopped, TimeSpan.FromMinutes(1)))
@@ -151,7 +151,7 @@ internal sealed partial class LutraProcess : IDisposable
     }
 
     /// <summary>Sends SIGCONT.</summary>
-    public void Continue() => Signal(18);
+    public void Continue() => Signal(PosixSignal.SIGCONT);
 
     public async Task ExitedAsync(TimeSpan atMost)
     {
@@ -181,12 +181,9 @@ internal sealed partial class LutraProcess : IDisposable
         return holds() ? true : throw new InvalidOperationException($"The process exited with {ExitCode} before {condition}\n{Output}");
     }
 
-    private void Signal(int signal)
+    private void Signal(PosixSignal signal)
     {
-        if (SendSignal(process.Id, signal) != 0)
-            throw new InvalidOperationException($"Signal {signal} was not sent: {Marshal.GetLastPInvokeErrorMessage()}\n{Output}");
+        if (!process.Signal(signal))
+            throw new InvalidOperationException($"{signal} was not sent, because the process has ended.\n{Output}");
     }
-
-    [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
-    private static partial int SendSignal(int process, int signal);
 }

@@ -24,9 +24,5 @@ internal sealed class DataDirectory : IDisposable
     private static double Number(string line, int field) =>
         double.Parse(line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)[field], CultureInfo.InvariantCulture);
 
-    private static string Run(string program, params string[] arguments)
-    {
-        using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true })!;
-        return process.StandardOutput.ReadToEnd();
-    }
+    private static string Run(string program, params string[] arguments) => Process.RunAndCaptureText(program, arguments).StandardOutput;
 }

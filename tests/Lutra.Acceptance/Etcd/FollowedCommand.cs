@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 namespace Lutra.Acceptance.Etcd;
 
 /// <summary>A running command whose lines are read as they come. It ends with the test.</summary>
-internal sealed partial class FollowedCommand(Process process) : IDisposable
+internal sealed class FollowedCommand(Process process) : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
 
@@ -30,7 +30,7 @@ internal sealed partial class FollowedCommand(Process process) : IDisposable
     }
 
     /// <summary>Sends SIGINT, like Ctrl+C at a terminal.</summary>
-    public void Interrupt() => Assert.Equal(0, SendSignal(process.Id, 2));
+    public void Interrupt() => Assert.True(process.Signal(PosixSignal.SIGINT));
 
     /// <summary>Waits for its end and returns its standard error.</summary>
     public async Task<string> ErrorsAsync()
@@ -48,7 +48,4 @@ internal sealed partial class FollowedCommand(Process process) : IDisposable
         process.WaitForExit();
         process.Dispose();
     }
-
-    [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
-    private static partial int SendSignal(int process, int signal);
 }

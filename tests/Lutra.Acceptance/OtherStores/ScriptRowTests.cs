@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.OtherStores;
@@ -40,7 +41,7 @@ public sealed class ScriptRowTests : IDisposable
         }
         finally
         {
-            Process.Start("kill", ["-TERM", $"{cluster.Id}"]).WaitForExit();
+            cluster.Signal(PosixSignal.SIGTERM);
             await cluster.WaitForExitAsync().WaitAsync(Soon);
         }
 

@@ -10,11 +10,8 @@ internal static class Tool
     {
         try
         {
-            using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true, RedirectStandardOutput = true })!;
-            var errors = process.StandardError.ReadToEndAsync();
-            var output = process.StandardOutput.ReadToEnd() + errors.GetAwaiter().GetResult();
-            process.WaitForExit();
-            return (process.ExitCode, output);
+            var ran = Process.RunAndCaptureText(program, arguments);
+            return (ran.ExitStatus.ExitCode, ran.StandardOutput + ran.StandardError);
         }
         catch (System.ComponentModel.Win32Exception missing)
         {

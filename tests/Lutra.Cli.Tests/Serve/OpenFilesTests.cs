@@ -11,8 +11,7 @@ public sealed class OpenFilesTests
     {
         Tools.Require("prlimit");
         var hard = Limits().Hard;
-        using (var lowering = Process.Start("prlimit", [$"--pid={Environment.ProcessId}", $"--nofile={hard - 1}:"]))
-            await lowering.WaitForExitAsync();
+        await Process.RunAsync("prlimit", [$"--pid={Environment.ProcessId}", $"--nofile={hard - 1}:"]);
         Assert.Equal((hard - 1, hard), Limits());
         OpenFiles.RaiseLimit();
         Assert.Equal((hard, hard), Limits());

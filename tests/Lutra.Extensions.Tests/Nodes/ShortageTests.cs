@@ -31,18 +31,10 @@ public sealed class ShortageTests : IDisposable
         // The runtime aborts if it cannot start a thread of its own, so it must keep those that it has.
         start.Environment["DOTNET_ThreadPool_ThreadsToKeepAlive"] = "-1";
         start.Environment["DOTNET_TC_BackgroundWorkerTimeoutMs"] = "FFFFFF";
-        using var app = Process.Start(start)!;
-        try
-        {
-            var errors = await app.StandardError.ReadToEndAsync().WaitAsync(3 * Limit);
-            await app.WaitForExitAsync();
-            Assert.True(app.ExitCode == 0, errors);
-            Assert.Equal("The application has lived.", (await app.StandardOutput.ReadToEndAsync()).Trim());
-        }
-        finally
-        {
-            app.Kill();
-        }
+        using var timeout = new CancellationTokenSource(3 * Limit);
+        var app = await Process.RunAndCaptureTextAsync(start, timeout.Token);
+        Assert.True(app.ExitStatus.ExitCode == 0, app.StandardError);
+        Assert.Equal("The application has lived.", app.StandardOutput.Trim());
     }
 
     internal static async Task<int> RunAppAsync(string folder, string[] addresses)

@@ -51,8 +51,7 @@ public sealed class SignalTests : IDisposable
         try
         {
             Assert.Equal(Reached, await app.StandardOutput.ReadLineAsync().WaitAsync(Limit));
-            using (var kill = Process.Start("sh", ["-c", $"kill {app.Id}"]))
-                await kill.WaitForExitAsync();
+            app.Signal(PosixSignal.SIGTERM);
             var errors = await app.StandardError.ReadToEndAsync().WaitAsync(Limit);
             await app.WaitForExitAsync();
             Assert.Equal("", errors);

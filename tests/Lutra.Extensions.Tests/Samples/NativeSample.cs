@@ -16,17 +16,16 @@ internal static class NativeSample
         // The native compiler gives the warnings that matter here, so the analyzers need not run again.
         string[] publish =
             ["publish", project, $"-p:Native{name}=true", "-p:RunAnalyzers=false", "-nodeReuse:false", $"--output={folder}/out"];
-        var start = new ProcessStartInfo("dotnet", publish) { RedirectStandardOutput = true };
+        var start = new ProcessStartInfo("dotnet", publish) { RedirectStandardOutput = true, RedirectStandardError = true };
 
         // MSBuild cannot run a command, such as the search for the linker, if the temporary directory has a space in its name.
         start.Environment.Remove("TMPDIR");
         await Turn.WaitAsync();
         try
         {
-            using var build = Process.Start(start)!;
-            var output = await build.StandardOutput.ReadToEndAsync();
-            await build.WaitForExitAsync();
-            Assert.True(build.ExitCode == 0 && !output.Contains("warning", StringComparison.Ordinal), output);
+            var build = await Process.RunAndCaptureTextAsync(start);
+            var output = build.StandardOutput + build.StandardError;
+            Assert.True(build.ExitStatus.ExitCode == 0 && !output.Contains("warning", StringComparison.Ordinal), output);
             return $"{folder}/out/{name}";
         }
         finally

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 
 namespace Lutra.Extensions.Tests.Samples;
 
@@ -116,8 +117,7 @@ public sealed class ShopTests : IDisposable
         }
 
         Assert.Equal("yes", await http.GetStringAsync($"{urls[0]}/alive"));
-        using (var kill = Process.Start("sh", ["-c", $"kill {replica.Id}"]))
-            await kill.WaitForExitAsync();
+        replica.Signal(PosixSignal.SIGTERM);
         await replica.StandardOutput.ReadToEndAsync().WaitAsync(Patience);
         await replica.WaitForExitAsync();
         Assert.Equal(0, replica.ExitCode);

@@ -9,10 +9,6 @@ internal sealed class DevNode(DevMember member, string folder, string peers, str
     private readonly Lock gate = new();
     private Process? process;
 
-    // The log has its own lock, because Kill holds the other until the process's last output has been written.
-    private readonly Lock logGate = new();
-    private StreamWriter? log;
-
     public DevMember Member => member;
 
     public int Number => member.Number;
@@ -38,8 +34,15 @@ internal sealed class DevNode(DevMember member, string folder, string peers, str
             if (process is { HasExited: false })
                 return false;
             process?.Dispose();
-            OpenLog();
-            var start = new ProcessStartInfo(Environment.ProcessPath!) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
+
+            // The handle of a stream is at the stream's position. That of File.OpenHandle would be at the start of the log.
+            using var log = new FileStream(LogPath, FileMode.Append, FileAccess.Write, FileShare.ReadWrite);
+            var start = new ProcessStartInfo(Environment.ProcessPath!)
+            {
+                RedirectStandardInput = true,
+                StandardOutputHandle = log.SafeFileHandle,
+                StandardErrorHandle = log.SafeFileHandle,
+            };
 
             // Under "dotnet lutra.dll" the program is the first argument.
             if (Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet")
@@ -47,10 +50,6 @@ internal sealed class DevNode(DevMember member, string folder, string peers, str
             foreach (var argument in Arguments())
                 start.ArgumentList.Add(argument);
             process = Process.Start(start) ?? throw new IOException("The node's process could not be started.");
-            process.OutputDataReceived += (_, line) => Write(line.Data);
-            process.ErrorDataReceived += (_, line) => Write(line.Data);
-            process.BeginOutputReadLine();
-            process.BeginErrorReadLine();
             return true;
         }
     }
@@ -69,7 +68,7 @@ internal sealed class DevNode(DevMember member, string folder, string peers, str
     }
 
     /// <summary>Closes the process's standard input, which shuts it down, and waits. Returns false if it is not running.</summary>
-    public async Task<bool> StopAsync(TimeSpan patience)
+    public async Task<bool> StopAsync(TimeSpan timeout)
     {
         Process? running;
         lock (gate)
@@ -77,12 +76,12 @@ internal sealed class DevNode(DevMember member, string folder, string peers, str
         if (running is not { HasExited: false })
             return false;
         running.StandardInput.Close();
-        await EndAsync(patience);
+        await EndAsync(timeout);
         return true;
     }
 
     /// <summary>Waits for the process to end and kills it after the timeout.</summary>
-    public async Task EndAsync(TimeSpan patience)
+    public async Task EndAsync(TimeSpan timeout)
     {
         Process? running;
         lock (gate)
@@ -91,7 +90,7 @@ internal sealed class DevNode(DevMember member, string folder, string peers, str
             return;
         try
         {
-            using var limit = new CancellationTokenSource(patience);
+            using var limit = new CancellationTokenSource(timeout);
             await running.WaitForExitAsync(limit.Token);
         }
         catch (OperationCanceledException)
@@ -109,13 +108,6 @@ internal sealed class DevNode(DevMember member, string folder, string peers, str
             process?.Dispose();
             process = null;
         }
-
-        lock (logGate)
-        {
-            // Its last output may still arrive.
-            log?.Dispose();
-            log = null;
-        }
     }
 
     // Peers connect to the proxy's port, which forwards to the client port.
@@ -125,18 +117,4 @@ internal sealed class DevNode(DevMember member, string folder, string peers, str
         $"--peers={peers}", .. member.IsFounder ? Array.Empty<string>() : ["--join"], "--until-input-ends",
         .. allowedHosts.Length == 0 ? Array.Empty<string>() : [$"--allowed-hosts={string.Join(',', allowedHosts)}"],
     ];
-
-    private void OpenLog()
-    {
-        lock (logGate)
-            log ??= new StreamWriter(new FileStream(LogPath, FileMode.Append, FileAccess.Write, FileShare.ReadWrite)) { AutoFlush = true };
-    }
-
-    private void Write(string? line)
-    {
-        if (line is null)
-            return;
-        lock (logGate)
-            log?.WriteLine(line);
-    }
 }
