@@ -71,7 +71,7 @@ public sealed class SampleTests
 
     private static async Task<HttpClient> StartWebAppAsync(string sample, ProcessFolder folder)
     {
-        var app = Path.Combine(await OldRelease.SamplesOnCurrentLibrariesAsync(), $"{sample}.dll");
+        var app = Path.Combine(await OldRelease.CompileSampleAsync(sample), $"{sample}.dll");
         var (url, address) = ($"http://localhost:{LoopbackPorts.Next()}", $"localhost:{LoopbackPorts.Next()}");
         var run = folder.Add(LutraProcess.Run(
         [
@@ -86,19 +86,11 @@ public sealed class SampleTests
 
     private static async Task<string> RunAsync(string build, string sample, params string[] arguments)
     {
-        var folder = build == Current ? AppContext.BaseDirectory : await OldRelease.SamplesOnCurrentLibrariesAsync();
+        var folder = build == Current ? AppContext.BaseDirectory : await OldRelease.CompileSampleAsync(sample);
         string[] words = [Path.Combine(folder, $"{sample}.dll"), .. arguments];
-        using var run = Process.Start(new ProcessStartInfo("dotnet", words) { RedirectStandardOutput = true, RedirectStandardError = true })!;
-        try
-        {
-            var (told, wrong) = (run.StandardOutput.ReadToEndAsync(), run.StandardError.ReadToEndAsync());
-            await run.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(2));
-            Assert.True(run.ExitCode == 0, $"{await told}\n{await wrong}");
-            return (await told).TrimEnd().ReplaceLineEndings("\n");
-        }
-        finally
-        {
-            run.Kill(entireProcessTree: true);
-        }
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        var ran = await Process.RunAndCaptureTextAsync("dotnet", words, timeout.Token);
+        Assert.True(ran.ExitStatus.ExitCode == 0, $"{ran.StandardOutput}\n{ran.StandardError}");
+        return ran.StandardOutput.TrimEnd().ReplaceLineEndings("\n");
     }
 }

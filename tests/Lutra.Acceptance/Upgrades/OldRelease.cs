@@ -9,14 +9,13 @@ namespace Lutra.Acceptance.Upgrades;
 /// </summary>
 internal static class OldRelease
 {
-    public const string Version = "0.10.0", Commit = "d4cfa03e";
+    public const string Version = "0.11.0", Commit = "4631c9fa";
 
     private static readonly Lazy<Task> build = new(BuildAsync);
-    private static readonly Lazy<Task<string>> samples = new(AddCurrentLibrariesAsync);
 
     private static string Built => Path.Combine(AppContext.BaseDirectory, $"release-{Version}");
 
-    /// <summary>The command of its program. A variable such as LUTRA_PROGRAM_0_10_0 names a binary to use instead of building one.</summary>
+    /// <summary>The command of its program. A variable such as LUTRA_PROGRAM_0_11_0 names a binary to use instead of building one.</summary>
     public static async Task<string[]> ProgramAsync()
     {
         if (Environment.GetEnvironmentVariable($"LUTRA_PROGRAM_{Version.Replace('.', '_')}") is { Length: > 0 } program)
@@ -26,21 +25,24 @@ internal static class OldRelease
         return ["dotnet", Path.Combine(Built, "lutra.dll")];
     }
 
-    /// <summary>A directory with its compiled samples beside the current libraries.</summary>
-    public static Task<string> SamplesOnCurrentLibrariesAsync() => samples.Value;
-
-    private static async Task<string> AddCurrentLibrariesAsync()
+    /// <summary>Compiles the source of one of its samples against the current libraries, and returns the directory of the result.</summary>
+    public static async Task<string> CompileSampleAsync(string name)
     {
-        await build.Value;
-        var directory = Path.Combine(Built, "samples");
-        foreach (var library in Directory.EnumerateFiles(AppContext.BaseDirectory, "*.dll"))
-        {
-            // Programs have a runtime configuration.
-            if (!File.Exists(Path.ChangeExtension(library, ".runtimeconfig.json")))
-                File.Copy(library, Path.Combine(directory, Path.GetFileName(library)), overwrite: true);
-        }
-
-        return directory;
+        // Programs have a runtime configuration.
+        var libraries = Directory.EnumerateFiles(AppContext.BaseDirectory, "*.dll")
+            .Where(file => !File.Exists(Path.ChangeExtension(file, ".runtimeconfig.json")));
+        using var source = await ExtractAsync($"samples/{name}");
+        await File.WriteAllTextAsync(Path.Combine(source.Path, "Directory.Build.targets"), $"""
+            <Project>
+              <ItemGroup>
+                <ProjectReference Remove="@(ProjectReference)" />
+                <Reference Include="{string.Join(';', libraries)}" />
+              </ItemGroup>
+            </Project>
+            """);
+        var output = Path.Combine(AppContext.BaseDirectory, $"samples-{Version}", name);
+        await CompileAsync(Path.Combine(source.Path, "samples", name), output);
+        return output;
     }
 
     private static async Task BuildAsync()
@@ -48,50 +50,34 @@ internal static class OldRelease
         if (Directory.Exists(Built))
             return;
 
-        var work = Directory.CreateTempSubdirectory("lutra-release-").FullName;
-        try
-        {
-            // A shallow clone or an archive has no history.
-            var archive = Path.Combine(work, "source.tar");
-            if (await RunAsync("git", "-C", Repository.Root(), "archive", $"--output={archive}", Commit) is { } missing)
-                Tools.NotRun($"the history of the repository has no commit {Commit} ({missing.Trim()})");
+        using var source = await ExtractAsync("src");
+        await CompileAsync(Path.Combine(source.Path, "src", "Lutra.Cli"), Built + ".part");
+        Directory.Move(Built + ".part", Built);
+    }
 
-            var source = Directory.CreateDirectory(Path.Combine(work, "source")).FullName;
-            await TarFile.ExtractToDirectoryAsync(archive, source, overwriteFiles: false);
-            string[] projects = ["src/Lutra.Cli/Lutra.Cli.csproj", .. SampleNames().Select(name => $"samples/{name}/{name}.csproj")];
-            var solution = Path.Combine(source, "Release.slnx");
-            await File.WriteAllTextAsync(solution, $"<Solution>{string.Concat(projects.Select(project => $"<Project Path=\"{project}\" />"))}</Solution>");
+    /// <summary>One folder of the release's source, with the settings of its build.</summary>
+    private static async Task<ProcessFolder> ExtractAsync(string folder)
+    {
+        var source = new ProcessFolder();
+        var archive = Path.Combine(source.Path, "source.tar");
+        string[] paths = [folder, "build", "Directory.Build.props", "Directory.Packages.props"];
 
-            // It was written for .NET 10, and is built and run with the version that this machine has.
-            File.Delete(Path.Combine(source, "global.json"));
-            string[] properties = ["-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false", "-p:RollForward=Major"];
-            if (await RunAsync("dotnet", ["build", solution, "--nologo", "-c", "Release", .. properties]) is { } failure)
-                Assert.Fail($"Release {Version} cannot be built: {failure}");
-            FolderCopy.Make(OutputOf("src/Lutra.Cli"), Built + ".part");
-            CopySamples(Path.Combine(Built + ".part", "samples"));
-            Directory.Move(Built + ".part", Built);
-        }
-        finally
+        // A shallow clone or an archive has no history.
+        if (await RunAsync("git", ["-C", Repository.Root(), "archive", $"--output={archive}", Commit, .. paths]) is { } missing)
         {
-            Directory.Delete(work, recursive: true);
+            source.Dispose();
+            Tools.NotRun($"the history of the repository has no commit {Commit} ({missing.Trim()})");
         }
 
-        IEnumerable<string> SampleNames() =>
-            new DirectoryInfo(Path.Combine(work, "source", "samples")).GetDirectories()
-                .Where(sample => sample.GetFiles("*.csproj").Length > 0).Select(sample => sample.Name);
+        await TarFile.ExtractToDirectoryAsync(archive, source.Path, overwriteFiles: false);
+        return source;
+    }
 
-        string OutputOf(string project) => Path.Combine(work, "source", project, "bin", "Release", "net10.0");
-
-        // Without dependency lists (deps.json) a program uses the libraries in its folder.
-        void CopySamples(string to)
-        {
-            Directory.CreateDirectory(to);
-            foreach (var name in SampleNames())
-            {
-                foreach (var file in new[] { $"{name}.dll", $"{name}.runtimeconfig.json" })
-                    File.Copy(Path.Combine(OutputOf($"samples/{name}"), file), Path.Combine(to, file), overwrite: true);
-            }
-        }
+    private static async Task CompileAsync(string project, string output)
+    {
+        string[] properties = ["-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false", "-p:GenerateDocumentationFile=false"];
+        if (await RunAsync("dotnet", ["build", project, "--nologo", "-c", "Release", "--output", output, .. properties]) is { } failure)
+            Assert.Fail($"{Path.GetFileName(project)} of release {Version} cannot be built: {failure}");
     }
 
     /// <returns>Null, or the output if it failed.</returns>
@@ -103,10 +89,7 @@ internal static class OldRelease
             start.Environment.Remove(name);
         start.Environment["MSBUILDDISABLENODEREUSE"] = "1";
         start.Environment["DOTNET_TieredPGO"] = "0"; // The compiler ends before profiling it pays off.
-        using var process = Process.Start(start)!;
-        var errors = process.StandardError.ReadToEndAsync();
-        var output = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        return process.ExitCode == 0 ? null : output + await errors;
+        var ran = await Process.RunAndCaptureTextAsync(start);
+        return ran.ExitStatus.ExitCode == 0 ? null : ran.StandardOutput + ran.StandardError;
     }
 }
