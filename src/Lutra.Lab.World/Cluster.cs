@@ -3,10 +3,11 @@ using Lutra.Raft;
 namespace Lutra.Lab.World;
 
 /// <summary>
-/// Five nodes and the network between them. Time goes in steps; the same seed and the same actions at the same steps give the same run.
+/// Some nodes and the network between them. Time goes in steps; the same seed and the same actions at the same steps give the same run.
 /// </summary>
 public sealed class Cluster
 {
+    /// <summary>The size of the cluster in a browser, and so in links and stories.</summary>
     public const int NodeCount = 5;
 
     /// <summary>Steps between two ticks of a node.</summary>
@@ -18,11 +19,12 @@ public sealed class Cluster
     private readonly List<int> moments = [0];
     private readonly ChangeReporter reporter;
 
-    public Cluster(int seed)
+    public Cluster(int seed, int size = NodeCount)
     {
-        var everyone = new Configuration(Members([1, 2, 3, 4, 5]), []);
-        network = new Network(new Random(seed));
-        nodes = [.. Enumerable.Range(1, NodeCount).Select(number => new Node(number, everyone, seed))];
+        var numbers = Enumerable.Range(1, size);
+        var everyone = new Configuration(numbers.Select(number => Member(number, MemberRole.Voter)), []);
+        network = new Network(new Random(seed), size);
+        nodes = [.. numbers.Select(number => new Node(number, everyone, seed))];
         reporter = new ChangeReporter(this, Tell);
     }
 
@@ -39,9 +41,12 @@ public sealed class Cluster
     public IReadOnlyList<int> Moments => moments;
 
     /// <summary>The leader of the latest term, if there is one.</summary>
-    public Node? Leader => nodes.Where(node => node.Role == RoleName.Leader).MaxBy(node => node.Term);
+    public Node? Leader => nodes.Where(node => node.IsLeader).MaxBy(node => node.Term);
 
     public Node this[int number] => nodes[number - 1];
+
+    /// <summary>Whether the node has lost its links to a majority.</summary>
+    public bool IsCutOff(Node node) => nodes.Count(other => network.Line(node.Number, other.Number) != LineState.Cut) <= nodes.Length / 2;
 
     /// <summary>One unit of time: messages arrive, then nodes tick, each at its own time.</summary>
     public void Step()
@@ -109,18 +114,29 @@ public sealed class Cluster
                 break;
             case ChangeVoters change:
                 var asked = Leader ?? nodes[0];
-                Answer(asked, $"voters {Names(change.Voters)}", asked.ChangeVoters(change.Voters));
+                Answer(asked, $"voters {Names(change.Voters)}", asked.ChangeMembers(Members(change.Voters)));
+                break;
+            case HandOver { Node: var number }:
+                HandOver(number);
                 break;
         }
     }
 
-    internal static IReadOnlyList<Member> Members(IReadOnlyList<int> voters) =>
-        [.. Enumerable.Range(1, NodeCount).Select(number => Member(number, voters.Contains(number) ? MemberRole.Voter : MemberRole.Learner))];
+    /// <summary>Adds an event.</summary>
+    /// <param name="node">0 if it concerns no single node.</param>
+    public void Tell(int node, string text)
+    {
+        events.Add(new ClusterEvent(Now, node, text));
+        Mark();
+    }
+
+    private Member[] Members(IReadOnlyList<int> voters) =>
+        [.. nodes.Select(node => Member(node.Number, voters.Contains(node.Number) ? MemberRole.Voter : MemberRole.Learner))];
 
     private static Member Member(int number, MemberRole role) =>
         new(new MemberId((ulong)number), new NodeId((ulong)number), $"n{number}", "", "", role);
 
-    private static IReadOnlyList<int> Others(IReadOnlyList<int> side) => [.. Enumerable.Range(1, NodeCount).Except(side)];
+    private int[] Others(IReadOnlyList<int> side) => [.. Enumerable.Range(1, nodes.Length).Except(side)];
 
     private static string Names(IEnumerable<int> numbers) => string.Join(" ", numbers.Select(number => $"n{number}"));
 
@@ -134,6 +150,20 @@ public sealed class Cluster
             _ => "normal",
         };
         Tell(0, $"The link between n{line.One} and n{line.Other} is {state}.");
+    }
+
+    private void HandOver(int number)
+    {
+        if (Leader is not { } leader)
+        {
+            Tell(0, "There is no leader to transfer from.");
+            return;
+        }
+
+        Tell(leader.Number, leader.Number == number ? $"n{number} is already the leader."
+            : leader.HandOver(number) ? $"n{leader.Number} hands leadership to n{number}, which campaigns once its log is complete."
+            : $"n{leader.Number} cannot hand leadership to n{number} now.");
+        Work(leader);
     }
 
     private void Answer(Node node, string what, ProposeResult? result)
@@ -158,12 +188,6 @@ public sealed class Cluster
     {
         node.Work(message => network.Send(message, Now));
         reporter.Report(node);
-    }
-
-    private void Tell(int node, string text)
-    {
-        events.Add(new ClusterEvent(Now, node, text));
-        Mark();
     }
 
     private void Mark()

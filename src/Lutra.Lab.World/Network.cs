@@ -3,7 +3,7 @@ using Lutra.Raft;
 namespace Lutra.Lab.World;
 
 /// <summary>Links between all nodes. Each keeps the order of its messages, as a connection does.</summary>
-public sealed class Network(Random random)
+public sealed class Network(Random random, int size)
 {
     private const int DelayMin = 8;
     private const int DelayMax = 12;
@@ -12,8 +12,8 @@ public sealed class Network(Random random)
     // Messages on one link stay far enough apart to be seen.
     private const int Gap = 3;
 
-    private readonly LineState[,] lines = new LineState[Cluster.NodeCount + 1, Cluster.NodeCount + 1];
-    private readonly int[,] lastArrival = new int[Cluster.NodeCount + 1, Cluster.NodeCount + 1];
+    private readonly LineState[,] lines = new LineState[size + 1, size + 1];
+    private readonly int[,] lastArrival = new int[size + 1, size + 1];
     private readonly List<Packet> packets = [];
     private long sent;
 

@@ -9,8 +9,11 @@ namespace Lutra.Lab.World;
 /// </summary>
 public sealed class Node
 {
+    /// <summary>The shortest wait for a leader. The longest is twice that.</summary>
+    public const int ElectionTicks = 15;
+
     /// <summary>Every entry is sent in its own message, so that it can be followed on screen.</summary>
-    private static readonly RaftOptions Options = new() { ElectionTicks = 15, HeartbeatTicks = 4, AppendBytesMax = 1 };
+    private static readonly RaftOptions Options = new() { ElectionTicks = ElectionTicks, HeartbeatTicks = 4, AppendBytesMax = 1 };
 
     private readonly Configuration initial;
     private readonly int seed;
@@ -35,6 +38,11 @@ public sealed class Node
     public IReadOnlyList<Entry> Log => log;
 
     public RoleName Role => core?.Role ?? RoleName.Follower;
+
+    public bool IsLeader => Role == RoleName.Leader;
+
+    /// <summary>Ticks since it last heard a leader, asked for votes or gave one.</summary>
+    public int QuietTicks { get; private set; }
 
     public int Term => (int)hardState.Term.Value;
 
@@ -67,19 +75,31 @@ public sealed class Node
         var random = new Random(unchecked((seed * 31 + Number) * 31 + starts++));
         core = new RaftNode(new NodeId((ulong)Number), Options, new Recovered(hardState, default, initial, default, [], [.. log]), random);
         Configuration = core.Configuration;
+        QuietTicks = 0;
     }
 
     internal void Kill() => core = null;
 
-    internal void Tick() => core?.Tick();
+    internal void Tick()
+    {
+        QuietTicks = IsLeader ? 0 : QuietTicks + 1;
+        core?.Tick();
+    }
 
     internal void TimeOut() => core?.Campaign();
 
-    internal void Receive(Message message) => core?.Receive(message);
+    internal void Receive(Message message)
+    {
+        if (message is Heartbeat or AppendRequest && message.Term >= hardState.Term)
+            QuietTicks = 0;
+        core?.Receive(message);
+    }
 
     internal ProposeResult? Put(string text) => core?.Propose(Encoding.UTF8.GetBytes(text));
 
-    internal ProposeResult? ChangeVoters(IReadOnlyList<int> voters) => core?.ProposeConfiguration(Cluster.Members(voters));
+    internal ProposeResult? ChangeMembers(IReadOnlyList<Member> members) => core?.ProposeConfiguration(members);
+
+    internal bool HandOver(int successor) => core?.TransferLeadership(new NodeId((ulong)successor)) ?? false;
 
     /// <summary>Carries out the core's output.</summary>
     internal void Work(Action<Message> send)
@@ -100,7 +120,12 @@ public sealed class Node
             }
 
             foreach (var message in output.MessagesToSend)
+            {
+                if (message is VoteReply { Granted: true } or VoteRequest or PreVoteRequest)
+                    QuietTicks = 0;
                 send(message);
+            }
+
             if (output.EntriesToApply is [.., var last])
                 core.Applied(last.Index);
             Configuration = core.Configuration;

@@ -58,6 +58,7 @@ public static class RunLink
             Heal => "heal",
             Put put => $"put.{put.Node}.{Uri.EscapeDataString(put.Text)}",
             TimeOut timeOut => $"timeout.{timeOut.Node}",
+            HandOver handOver => $"lead.{handOver.Node}",
             ChangeVoters change => $"voters.{string.Concat(change.Voters)}",
         };
         return $"{timed.Time.ToString(CultureInfo.InvariantCulture)}.{action}";
@@ -80,6 +81,7 @@ public static class RunLink
             ["put", "0", var text] when Text(text) is { } plain => new Put(Put.ToLeader, plain),
             ["put", var node, var text] when Nodes(node) is [var number] && Text(text) is { } plain => new Put(number, plain),
             ["timeout", var node] when Nodes(node) is [var number] => new TimeOut(number),
+            ["lead", var node] when Nodes(node) is [var number] => new HandOver(number),
             ["voters", var voters] when Nodes(voters) is { Count: > 0 } numbers => new ChangeVoters(numbers),
             _ => null,
         };

@@ -1,6 +1,6 @@
 namespace Lutra.Lab.World;
 
-/// <summary>Everything that a user can do to the cluster. Nodes are numbered from 1 to <see cref="Cluster.NodeCount"/>.</summary>
+/// <summary>Everything that a user can do to the cluster. Nodes are numbered from 1.</summary>
 public closed record UserAction;
 
 /// <summary>Cuts the power of the machine. Messages to and from it are lost, its disk stays.</summary>
@@ -30,6 +30,9 @@ public sealed record TimeOut(int Node) : UserAction;
 
 /// <summary>Asks the leader to make these nodes the voters. The others still receive the log.</summary>
 public sealed record ChangeVoters(IReadOnlyList<int> Voters) : UserAction;
+
+/// <summary>Asks the leader to make this node its successor.</summary>
+public sealed record HandOver(int Node) : UserAction;
 
 public enum LineState
 {

@@ -1,4 +1,3 @@
-using Lutra.Cli.Commands.Demo;
 using Lutra.Cli.Commands.Demo.Live;
 using Lutra.Cli.Commands.Demo.View;
 using Lutra.Cli.Screen;
@@ -12,10 +11,10 @@ public sealed class LiveElectionTests
     [Fact]
     public void The_elected_leader_replicates_writes_to_all_nodes()
     {
-        Until(() => election.Cluster.Leader is { Core.CommittedInTerm: true });
+        Until(() => election.Cluster.Leader is { HasCommittedInTerm: true });
         Press("p");
-        Until(() => election.Cluster.Nodes.All(node => node.Store.GetValueOrDefault("a") == "1"));
-        Assert.Contains(election.Events, said => said.EndsWith("Entry 2 is committed: a majority has it on its disk.", StringComparison.Ordinal));
+        Until(() => election.Cluster.Nodes.All(node => node.Values().GetValueOrDefault("a") == "1"));
+        Assert.Contains(election.Cluster.Events, said => said.Text == "Entry 2 “a=1” is committed.");
     }
 
     [Fact]
@@ -23,10 +22,10 @@ public sealed class LiveElectionTests
     {
         var old = Lead();
         Press("pk");
-        Assert.True(old.IsDown);
-        Until(() => election.Cluster.Leader is { Core.CommittedInTerm: true } other && other != old);
+        Assert.False(old.IsRunning);
+        Until(() => election.Cluster.Leader is { HasCommittedInTerm: true } other && other != old);
         Press("r");
-        Until(() => old.Core.Role == Raft.RoleName.Follower && old.Term == election.Cluster.Leader!.Term && old.Log.Count == election.Cluster.Leader.Log.Count);
+        Until(() => !old.IsLeader && old.Term == election.Cluster.Leader?.Term && old.Log.Count == election.Cluster.Leader.Log.Count);
     }
 
     [Fact]
@@ -36,24 +35,24 @@ public sealed class LiveElectionTests
         Press("x");
         var before = old.Commit;
         Press("p");
-        Until(() => election.Cluster.Leader is { Core.CommittedInTerm: true } other && other != old);
+        Until(() => election.Cluster.Leader is { HasCommittedInTerm: true } other && other != old);
         Assert.Equal(before, old.Commit);
         Press("x");
         Until(() => election.Cluster.Nodes.All(node => node.Commit == election.Cluster.Leader!.Commit && node.Log.SequenceEqual(election.Cluster.Leader.Log)));
-        Assert.DoesNotContain("a", old.Store.Keys);
+        Assert.DoesNotContain("a", old.Values().Keys);
     }
 
     [Fact]
     public void Leadership_is_transferred_to_the_selected_node()
     {
         var old = Lead();
-        Choose(old.Id.Value % 5);
+        Choose(old.Number % 5);
         Press("l");
         Until(() => election.Cluster.Nodes[election.Selected].IsLeader && election.Cluster.Nodes[election.Selected] != old);
     }
 
     [Fact]
-    public void Pause_stops_time_and_step_advances_one_tick()
+    public void Pause_stops_time_and_step_advances_one_step()
     {
         Press(" ");
         election.Frame();
@@ -98,7 +97,7 @@ public sealed class LiveElectionTests
         Assert.Equal(height, rows.Length);
         Assert.All(rows, row => Assert.True(row.Length <= width));
         var text = string.Join('\n', rows);
-        Assert.Contains($"node {leader.Id} leads in term {leader.Term}", text, StringComparison.Ordinal);
+        Assert.Contains($"node {leader.Number} leads in term {leader.Term}", text, StringComparison.Ordinal);
         Assert.Contains("q quit", text, StringComparison.Ordinal);
         Assert.Equal(4, text.Split("Follower").Length - 1);
     }
@@ -119,14 +118,14 @@ public sealed class LiveElectionTests
         Assert.DoesNotContain("\e[2J", difference, StringComparison.Ordinal);
     }
 
-    private DemoNode Lead()
+    private Lab.World.Node Lead()
     {
-        Until(() => election.Cluster.Leader is { Core.CommittedInTerm: true });
-        Choose(election.Cluster.Leader!.Id.Value - 1);
+        Until(() => election.Cluster.Leader is { HasCommittedInTerm: true });
+        Choose(election.Cluster.Leader!.Number - 1);
         return election.Cluster.Leader;
     }
 
-    private void Choose(ulong at) => Press(((char)('1' + at)).ToString());
+    private void Choose(int at) => Press(((char)('1' + at)).ToString());
 
     private void Press(string keys)
     {
@@ -138,7 +137,7 @@ public sealed class LiveElectionTests
     {
         for (var frames = 0; !reached(); frames++)
         {
-            Assert.True(frames < 5000, "It was not reached.\n" + string.Join('\n', election.Events));
+            Assert.True(frames < 5000, "It was not reached.\n" + string.Join('\n', election.Cluster.Events));
             election.Frame();
         }
     }

@@ -8,7 +8,7 @@ namespace Lutra.Cli.Commands.Demo;
 
 internal static class DemoCommand
 {
-    private const int TickMillis = 60;
+    private const int StepMillis = 10;
 
     private static readonly TimeSpan FrameTime = TimeSpan.FromMilliseconds(40);
 
@@ -69,9 +69,9 @@ internal static class DemoCommand
 
     private static async Task<int> RunStoryAsync(int nodes, int seed, double speed, CancellationToken cancellationToken)
     {
-        var tick = speed == 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(TickMillis / speed);
+        var step = speed == 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(StepMillis / speed);
         Console.Out.WriteLine($"Seed {seed}: repeat this run with --seed {seed}");
-        await new ElectionStory(nodes, seed, Write, () => Task.Delay(tick, cancellationToken)).RunAsync();
+        await new ElectionStory(nodes, seed, Write, () => Task.Delay(step, cancellationToken)).RunAsync();
         return (int)ExitCode.Ok;
     }
 
@@ -79,8 +79,8 @@ internal static class DemoCommand
     {
         var colour = Console.IsOutputRedirected ? ""
             : line.StartsWith("==", StringComparison.Ordinal) ? "\e[1m"
-            : line.Contains(": Leader", StringComparison.Ordinal) ? "\e[1;32m"
-            : line.Contains("Candidate", StringComparison.Ordinal) ? "\e[33m"
+            : line.Contains(" leads term", StringComparison.Ordinal) ? "\e[1;32m"
+            : line.Contains(" stands for", StringComparison.Ordinal) ? "\e[33m"
             : line.Contains("(lost)", StringComparison.Ordinal) ? "\e[31m"
             : line.StartsWith("  ", StringComparison.Ordinal) ? "\e[2m"
             : "";

@@ -1,101 +1,80 @@
-using System.Text;
+using Lutra.Cli.Commands.Demo.View;
+using Lutra.Lab.World;
 using Lutra.Raft;
+using ToyNode = Lutra.Lab.World.Node;
 
 namespace Lutra.Cli.Commands.Demo;
 
 /// <summary>
 /// Prints an election step by step: votes, writes, a leader that is cut off and steps down. Uses the real consensus core and its timers.
 /// </summary>
-internal sealed class ElectionStory
+/// <param name="wait">Waits for the length of one step.</param>
+internal sealed class ElectionStory(int nodes, int seed, Action<string> write, Func<Task> wait)
 {
-    private const int TicksMax = 2000;
-    private const int LatencyTicks = 2;
-    private readonly Dictionary<NodeId, (RoleName Role, Term Term)> known = [];
-    private readonly DemoCluster cluster;
-    private readonly Action<string> write;
-    private readonly Func<Task> wait;
+    private const int StepsMax = 20_000;
 
-    /// <param name="wait">Waits for the length of one tick.</param>
-    public ElectionStory(int nodes, int seed, Action<string> write, Func<Task> wait)
-    {
-        this.write = write;
-        this.wait = wait;
-        cluster = new DemoCluster(nodes, seed, new RaftOptions { ElectionTicks = 20, HeartbeatTicks = 5 }, static (_, _) => LatencyTicks, Report);
-    }
+    private readonly Cluster cluster = new(seed, nodes);
+
+    // The output has covered this many of the cluster's events, and the packets up to this number.
+    private int toldEvents;
+    private long toldPacket;
 
     public async Task RunAsync()
     {
-        Head($"{cluster.Nodes.Count} nodes start. There is no leader yet; the first to time out starts an election.");
-        foreach (var node in cluster.Nodes)
-            Show(node);
-        await UntilAsync(() => cluster.Leader is { } leader && leader.Core.CommittedInTerm);
+        Head($"{nodes} nodes start. There is no leader yet; the first to time out starts an election.");
+        await UntilAsync(() => cluster.Leader is { HasCommittedInTerm: true });
 
         Head("The leader accepts writes. A write is committed when a majority has it in its log.");
-        foreach (var (key, value) in (ReadOnlySpan<(string, string)>)[("name", "Lutra"), ("age", "3"), ("city", "Hamburg")])
-            Put(cluster.Leader!, key, value);
-        await UntilAsync(() => cluster.Nodes.All(node => node.Store.ContainsKey("city")));
+        foreach (var text in (string[])["name=Lutra", "age=3", "city=Hamburg"])
+            cluster.Do(new Put(Put.ToLeader, text));
+        await UntilAsync(() => cluster.Nodes.All(node => node.Values().ContainsKey("city")));
         foreach (var key in (string[])["name", "age", "city", "country"])
             Get(cluster.Leader!, key);
 
         var old = cluster.Leader!;
-        Head($"Node {old.Id} is cut off. It may still think that it leads, but it can commit nothing.");
-        cluster.Cut(old);
-        Put(old, "city", "lost");
-        await UntilAsync(() => cluster.Leader is { } leader && leader != old && leader.Core.CommittedInTerm);
-        Put(cluster.Leader!, "city", "Bremen");
-        await UntilAsync(() => cluster.Nodes.Where(node => node != old).All(node => node.Store["city"] == "Bremen"));
+        Head($"n{old.Number} is cut off. It may still think that it leads, but it can commit nothing.");
+        cluster.Do(new Split([old.Number]));
+        cluster.Do(new Put(old.Number, "city=lost"));
+        await UntilAsync(() => cluster.Leader is { HasCommittedInTerm: true } leader && leader != old);
+        cluster.Do(new Put(Put.ToLeader, "city=Bremen"));
+        await UntilAsync(() => cluster.Nodes.Where(node => node != old).All(node => node.Values()["city"] == "Bremen"));
         Get(cluster.Leader!, "city");
-        write($"Node {old.Id}, cut off, still has city = {old.Store["city"]}");
+        write($"n{old.Number}, cut off, still has city = {old.Values()["city"]}");
 
-        Head($"Node {old.Id} can be reached again. It hears of a higher term, steps down, and drops what was never committed.");
-        cluster.Heal(old);
-        await UntilAsync(() => old.Core.Role == RoleName.Follower && old.Store["city"] == "Bremen" && cluster.Leader is not null);
-        Head($"All {cluster.Nodes.Count} nodes agree: city = {string.Join(", ", cluster.Nodes.Select(node => node.Store["city"]).Distinct())}. One leader: node {cluster.Leader!.Id}, in term {cluster.Leader.Core.Term}.");
-        foreach (var node in cluster.Nodes)
-            Show(node);
+        Head($"n{old.Number} can be reached again. It hears of a higher term, steps down, and drops what was never committed.");
+        cluster.Do(new Heal());
+        await UntilAsync(() => old.Values()["city"] == "Bremen" && cluster.Leader is not null);
+        var cities = string.Join(", ", cluster.Nodes.Select(node => node.Values()["city"]).Distinct());
+        Head($"All {nodes} nodes agree: city = {cities}. One leader: n{cluster.Leader!.Number}, in term {cluster.Leader.Term}.");
     }
 
-    private void Put(DemoNode node, string key, string value)
-    {
-        var answer = node.Core.Propose(Encoding.UTF8.GetBytes($"put {key} {value}"));
-        write(answer.Outcome == ProposeOutcome.Appended
-            ? $"client → node {node.Id}: put {key} {value} (entry {answer.Position.Index.Value} of term {answer.Position.Term.Value})"
-            : $"client → node {node.Id}: put {key} {value}: refused, {answer.Outcome}");
-    }
-
-    private void Get(DemoNode node, string key) =>
-        write($"client → node {node.Id}: get {key}: {(node.Store.TryGetValue(key, out var value) ? value : "key not found")}");
+    private void Get(ToyNode node, string key) =>
+        write($"client → n{node.Number}: get {key}: {node.Values().GetValueOrDefault(key, "key not found")}");
 
     private async Task UntilAsync(Func<bool> reached)
     {
-        for (var tick = 0; tick < TicksMax; tick++)
+        for (var step = 0; step < StepsMax; step++)
         {
-            cluster.Tick();
-            foreach (var node in cluster.Nodes)
-            {
-                if (!known.TryGetValue(node.Id, out var before) || before != (node.Core.Role, node.Core.Term))
-                    Show(node);
-            }
-
+            cluster.Step();
+            TellNews();
             if (reached())
                 return;
             await wait();
         }
 
-        throw new TimeoutException($"The demo made no progress within {TicksMax} ticks.");
+        throw new TimeoutException($"The demo made no progress within {StepsMax} steps.");
     }
 
-    private void Show(DemoNode node)
+    private void TellNews()
     {
-        known[node.Id] = (node.Core.Role, node.Core.Term);
-        write($"node {node.Id}: {node.Core.Role}, term {node.Core.Term.Value}{(cluster.IsCut(node) ? ", cut off" : "")}");
-    }
-
-    private void Report(Message message, bool arrives)
-    {
-        var lost = arrives ? "" : " (lost)";
-        if (MessageText.Of(message) is { } said && (arrives || message is not AppendRequest))
-            write($"  {message.From} → {message.To}  {said}{lost}");
+        for (; toldEvents < cluster.Events.Count; toldEvents++)
+            write(cluster.Events[toldEvents].Text);
+        foreach (var packet in cluster.Network.Packets.Where(packet => packet.Number > toldPacket))
+        {
+            toldPacket = packet.Number;
+            if (MessageText.Of(packet.Message) is { } said && packet is not { IsLost: true, Message: AppendRequest })
+                write($"  n{packet.From} → n{packet.To}  {said}{(packet.IsLost ? " (lost)" : "")}");
+        }
     }
 
     private void Head(string text)
@@ -116,7 +95,7 @@ internal static class MessageText
         PreVoteReply reply => reply.Granted ? "I would" : "I would not",
         VoteRequest request => $"vote for me in term {request.Term.Value}",
         VoteReply reply => reply.Granted ? $"you have my vote in term {reply.Term.Value}" : "no",
-        AppendRequest { Entries.Length: > 0 } append => $"entries {append.Entries.Span[0].Index.Value} to {append.Entries.Span[^1].Index.Value}",
+        AppendRequest { Entries.Length: > 0 } append => $"entry {append.Entries.Span[0].Index.Value}",
         AppendAccepted accepted => $"I have everything up to {accepted.Matched.Value}",
         AppendRejected => "that does not match my log",
         _ => null,

@@ -51,7 +51,7 @@ internal static class ElectionView
 
     private static void Header(Grid grid, LiveElection election)
     {
-        var leaders = election.Cluster.Nodes.Where(node => node.IsLeader).OrderByDescending(node => node.Core.Term.Value).ToArray();
+        var leaders = election.Cluster.Nodes.Where(node => node.IsLeader).OrderByDescending(node => node.Term).ToArray();
         var x = grid.Write(1, 0, $"Raft, {election.Cluster.Nodes.Count} nodes", Style.Bold);
         var state = election.IsPaused ? $"paused at {election.Cluster.Now}" : $"speed {election.Speed}";
         grid.Write(grid.Width - 1 - state.Length, 0, state, election.IsPaused ? new Style(Colour.Yellow, IsBold: true) : Style.Faint);
@@ -60,14 +60,14 @@ internal static class ElectionView
         for (var at = 0; at < leaders.Length; at++)
         {
             var node = leaders[at];
-            var said = at == 0 ? $"node {node.Id} leads in term {node.Term.Value}" : $"node {node.Id} still thinks it leads, in term {node.Term.Value}";
+            var said = $"node {node.Number} {(at == 0 ? "leads" : "still thinks it leads,")} in term {node.Term}";
             x = grid.Write(x + 3, 0, said, new Style(at == 0 ? Colour.Green : Colour.Red, IsBold: true));
         }
     }
 
     private static void Events(Grid grid, LiveElection election, int y, int rows)
     {
-        var shown = election.Events.TakeLast(rows).ToArray();
+        var shown = election.Cluster.Events.TakeLast(rows).Select(each => $"{each.Time,5}  {each.Text}").ToArray();
         for (var at = 0; at < shown.Length; at++)
             grid.Write(1, y + at, grid.Width - 2, shown[at], at == shown.Length - 1 ? Style.Plain : Style.Faint);
     }

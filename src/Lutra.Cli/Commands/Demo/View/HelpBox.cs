@@ -7,7 +7,7 @@ internal static class HelpBox
     private static readonly string[] Lines =
     [
         "1-9, arrows  choose a node         space  pause",
-        "k  kill it   r  start it again     s  one tick",
+        "k  kill it   r  start it again     s  one step",
         "c  cut it off   h  connect it      + -  faster, slower",
         "x  split the network, or join it again",
         "p  a client writes (to the chosen node if it leads)",

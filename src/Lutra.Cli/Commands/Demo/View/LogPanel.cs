@@ -1,8 +1,8 @@
 using System.Globalization;
-using System.Text;
-using Lutra.Cli.Client;
 using Lutra.Cli.Screen;
+using Lutra.Lab.World;
 using Lutra.Raft;
+using ToyNode = Lutra.Lab.World.Node;
 
 namespace Lutra.Cli.Commands.Demo.View;
 
@@ -14,7 +14,7 @@ internal static class LogPanel
 {
     private const int LabelWidth = 4;
 
-    public static void Draw(Grid grid, Area area, DemoCluster cluster)
+    public static void Draw(Grid grid, Area area, Cluster cluster)
     {
         var isWide = area.Width >= 64;
         var cellWidth = isWide ? 9 : 4;
@@ -33,7 +33,8 @@ internal static class LogPanel
         {
             var node = cluster.Nodes[at];
             var y = area.Y + 1 + (at * rows);
-            grid.Write(area.X, y, node.IsLeader ? $"{node.Id} ★" : $"{node.Id}", node.IsLeader || node.IsDown ? NodeBox.StyleOf(node) : Style.Bold);
+            var style = node.IsLeader || !node.IsRunning ? NodeBox.StyleOf(node) : Style.Bold;
+            grid.Write(area.X, y, node.IsLeader ? $"{node.Number} ★" : $"{node.Number}", style);
             for (var index = first; index < first + columns && index <= node.Log.Count; index++)
                 Draw(grid, area.X + LabelWidth + ((index - first) * cellWidth), y, node, node.Log[index - 1], isWide);
             if (rows > 1)
@@ -41,21 +42,18 @@ internal static class LogPanel
         }
     }
 
-    private static void Draw(Grid grid, int x, int y, DemoNode node, Entry entry, bool isWide)
+    private static void Draw(Grid grid, int x, int y, ToyNode node, Entry entry, bool isWide)
     {
-        var isCommitted = entry.Index.Value <= node.Commit;
-        var style = new Style(NodeBox.TermColour(entry.Term.Value), IsBold: !isCommitted, IsSolid: isCommitted);
+        var isCommitted = (int)entry.Index.Value <= node.Commit;
+        var style = new Style(NodeBox.TermColour((int)entry.Term.Value), IsBold: !isCommitted, IsSolid: isCommitted);
         var said = isWide ? $"{entry.Term.Value} {Said(entry)}".PadRight(6)[..6] : entry.Term.Value.ToString(CultureInfo.InvariantCulture).PadRight(1);
         grid.Write(x, y, isCommitted ? $"[{said}]" : $"({said})", style);
     }
 
-    private static string Said(Entry entry) =>
-        entry.Kind != EntryKind.Command ? "noop"
-        : WordSplitter.Split(Encoding.UTF8.GetString(entry.Payload.Span)) is ["put", var key, var value] ? $"{key}={value}"
-        : "?";
+    private static string Said(Entry entry) => entry.Kind == EntryKind.Command ? ToyNode.Describe(entry) : "noop";
 
-    private static string Store(DemoNode node) =>
-        node.IsDown ? "dead; its disk keeps the log"
-        : node.Store.Count == 0 ? "holds nothing yet"
-        : $"holds {string.Join(' ', node.Store.Select(each => $"{each.Key}={each.Value}"))}";
+    private static string Store(ToyNode node) =>
+        !node.IsRunning ? "dead; its disk keeps the log"
+        : node.Values() is { Count: > 0 } values ? $"holds {string.Join(' ', values.Select(each => $"{each.Key}={each.Value}"))}"
+        : "holds nothing yet";
 }

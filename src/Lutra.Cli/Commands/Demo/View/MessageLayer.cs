@@ -1,4 +1,5 @@
 using Lutra.Cli.Screen;
+using Lutra.Lab.World;
 using Lutra.Raft;
 
 namespace Lutra.Cli.Commands.Demo.View;
@@ -18,12 +19,12 @@ internal static class MessageLayer
         (new HeartbeatReply(default, default, default, 0), "heard"),
     ];
 
-    public static void Draw(Grid grid, RingLayout ring, DemoCluster cluster)
+    public static void Draw(Grid grid, RingLayout ring, Cluster cluster)
     {
-        foreach (var (message, sentAt, arrivesAt) in cluster.InFlight)
+        foreach (var (_, message, sentAt, arrivesAt, isLost) in cluster.Network.Packets)
         {
             var part = (double)(cluster.Now - sentAt) / Math.Max(1, arrivesAt - sentAt);
-            var (sign, style) = cluster.IsLost(message) && part >= 0.5 ? ('×', new Style(Colour.Red, IsBold: true)) : Sign(message);
+            var (sign, style) = isLost && part >= 0.25 ? ('×', new Style(Colour.Red, IsBold: true)) : Sign(message);
             var (from, to) = ((int)message.From.Value, (int)message.To.Value);
             if (HasTrail(message))
             {
