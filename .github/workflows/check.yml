@@ -30,17 +30,17 @@ jobs:
     steps:
       - name: Install what the actions and the SDK need
         run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates curl git libicu72
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
           # The upgrade tests build earlier releases from the history, and are skipped in a shallow clone.
           fetch-depth: 0
       - name: Trust the checkout, which belongs to the runner's user
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/setup-dotnet@v5
+      - uses: actions/setup-dotnet@v6
         with:
           global-json-file: global.json
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - run: ${{ inputs.command || '.ci/run' }}

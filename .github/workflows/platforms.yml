@@ -26,15 +26,15 @@ jobs:
         run: >
           apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates curl git
           gcc libc6-dev zlib1g-dev make cmake libssl-dev busybox-static ${{ matrix.libraries }}
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-dotnet@v5
+      - uses: actions/setup-dotnet@v6
         with:
           global-json-file: global.json
       - run: ./pack artifacts/release binary deb image
       - run: build/try-program artifacts/release/lutra-*-linux-x64-static
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: debian-${{ matrix.debian }}
           path: artifacts
@@ -60,10 +60,10 @@ jobs:
       run:
         shell: bash
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-dotnet@v5
+      - uses: actions/setup-dotnet@v6
         with:
           global-json-file: global.json
       - name: Start three nodes, write and read

@@ -19,14 +19,14 @@ jobs:
         run: >
           apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates curl git libicu72 libatomic1
           gcc libc6-dev zlib1g-dev make cmake libssl-dev busybox-static gcc-aarch64-linux-gnu libc6-dev-arm64-cross
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
           fetch-depth: 0
-      - uses: actions/setup-dotnet@v5
+      - uses: actions/setup-dotnet@v6
         with:
           global-json-file: global.json
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
       - name: Build the release
@@ -34,7 +34,7 @@ jobs:
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           build/arm-root /tmp/arm-root
           LUTRA_ARM_ROOT=/tmp/arm-root build/release "$GITHUB_REF_NAME"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: release
           path: artifacts
@@ -60,10 +60,10 @@ jobs:
     runs-on: ${{ matrix.system }}
     timeout-minutes: 15
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           name: release
       - run: build/try-program release/lutra-*-${{ matrix.file }}
@@ -77,10 +77,10 @@ jobs:
       contents: write
       id-token: write
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           name: release
-      - uses: actions/attest-build-provenance@v3
+      - uses: actions/attest-build-provenance@v4
         with:
           subject-checksums: release/SHA256SUMS
       - run: gh release create "$GITHUB_REF_NAME" release/* --draft --verify-tag --notes-file release-notes.md
