@@ -44,6 +44,13 @@ public sealed class ReleaseScriptTests : IDisposable
         await AssertRefusedAsync("v1.1.0", "does not have the tag");
     }
 
+    [Fact]
+    public async Task An_outdated_runtime_is_refused()
+    {
+        checkout.Fake("bin/dotnet", "case $* in *Bundled*) echo 11.0.0 ;; *Pkg*) echo packages/11.0.1 ;; *) echo 1.1.0 ;; esac");
+        await AssertRefusedAsync("v1.1.0", "has the runtime 11.0.0, and 11.0.1 is out");
+    }
+
     private async Task AssertRefusedAsync(string tag, string reason)
     {
         var (exitCode, output) = await checkout.RunAsync("build/release", tag);
