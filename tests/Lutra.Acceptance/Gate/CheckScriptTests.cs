@@ -33,11 +33,11 @@ public sealed partial class CheckScriptTests : IDisposable
     public async Task The_check_tier_counts_steps_and_tests_and_repeats_what_failed()
     {
         FakeDotnet("~Acceptance.Faults.*MaxParallelThreads", Failure);
-        foreach (var calls in (int[])[20, 2])
+        foreach (var calls in (int[])[23, 2])
         {
             var (exitCode, output) = await checkout.RunAsync("./check");
             Assert.Equal(1, exitCode);
-            Assert.EndsWith("Failed steps: faults\n37 passed, 2 failed", output, StringComparison.Ordinal);
+            Assert.EndsWith("Failed steps: faults\n70 passed, 2 failed", output, StringComparison.Ordinal);
             Assert.Equal(calls, checkout.Calls.Length);
         }
     }
@@ -112,7 +112,43 @@ public sealed partial class CheckScriptTests : IDisposable
     public async Task Steps_that_were_run_by_name_count_unless_they_may_have_tested_older_binaries()
     {
         await checkout.RunAsync("./check", "tests", "format", "build", "faults", "packages", "simulation");
-        Assert.Equal(["build", "files", "lint", "tests", "acceptance", "faults"], StepsOf((await checkout.RunAsync("./check")).Output));
+        Assert.Equal(
+            ["build", "files", "lint", "tests-engine", "tests-manual", "tests-other", "acceptance-manual", "acceptance-other", "faults"],
+            StepsOf((await checkout.RunAsync("./check")).Output));
+    }
+
+    [Theory]
+    [InlineData("docs/using/keys.md", "tests-manual acceptance-manual")]
+    [InlineData("src/Lutra.Extensions.Hosting/New.cs", "tests-manual tests-other acceptance-manual acceptance-other")]
+    [InlineData("src/Lutra.Settings/Copies/New.cs", "tests-manual tests-other packages acceptance-manual acceptance-other faults")]
+    public async Task The_check_tier_repeats_only_what_a_change_can_affect(string file, string repeated)
+    {
+        await checkout.RunAsync("./check");
+        checkout.Write(file, "changed");
+        Assert.Equal($"build format files lint {repeated}", string.Join(' ', StepsOf((await checkout.RunAsync("./check")).Output)));
+    }
+
+    [Fact]
+    public async Task Every_test_that_names_a_page_is_in_a_part_for_the_manual()
+    {
+        await checkout.RunAsync("./check", "tests-manual", "acceptance-manual");
+        string[] patterns = [.. checkout.Calls.SelectMany(PatternsOf), ".Gate."];
+        var tests = Path.Combine(Repository.Root(), "tests");
+        var readers = Directory.EnumerateFiles(tests, "*.cs", SearchOption.AllDirectories)
+            .Where(file => PagePath().IsMatch(File.ReadAllText(file)))
+            .Select(file => Path.GetRelativePath(tests, file)[..^"cs".Length].Replace(Path.DirectorySeparatorChar, '.')).ToList();
+        Assert.NotEmpty(readers);
+        Assert.Empty(readers.Where(reader => !patterns.Any(reader.Contains)).ToList());
+    }
+
+    [Fact]
+    public async Task The_simulation_runs_beside_the_acceptance_tests_and_its_failure_counts()
+    {
+        const string Script = "[[ $1 == test ]] || { : >tmp/began; exit 1; }; until [[ -e tmp/began ]]; do sleep 0.1; done";
+        FakeDotnet("--marks\\|MaxParallelThreads", Script);
+        var (exitCode, output) = await checkout.RunAsync("./check");
+        Assert.Equal(1, exitCode);
+        Assert.Contains("Failed steps: simulation\n", output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -154,6 +190,7 @@ public sealed partial class CheckScriptTests : IDisposable
     [InlineData("simulation")]
     [InlineData("mutants-1")]
     [InlineData("tests-cluster")]
+    [InlineData("tests-engine")]
     [InlineData("tests-keyspace")]
     public void The_inputs_of_a_step_include_what_their_projects_reference(string step)
     {
@@ -180,8 +217,8 @@ public sealed partial class CheckScriptTests : IDisposable
             """);
         FakeDotnet("^test", "mkdir ${*: -1}; cp tmp/results.trx ${*: -1}");
         const string Durations = "   62.0 s  Slow(key: a b)\n    9.5 s  Quick\n";
-        Assert.Contains(Durations, (await checkout.RunAsync("./check", "tests")).Output, StringComparison.Ordinal);
-        Assert.Equal(Durations, await File.ReadAllTextAsync(checkout.PathOf("artifacts/test-durations/tests")));
+        Assert.Contains(Durations, (await checkout.RunAsync("./check", "tests-other")).Output, StringComparison.Ordinal);
+        Assert.Equal(Durations, await File.ReadAllTextAsync(checkout.PathOf("artifacts/test-durations/tests-other")));
     }
 
     [Fact]
@@ -334,6 +371,9 @@ public sealed partial class CheckScriptTests : IDisposable
 
     [GeneratedRegex(@"^== (\S+)$", RegexOptions.Multiline)]
     private static partial Regex StepStart();
+
+    [GeneratedRegex(@"""docs[/""]|\.md""")]
+    private static partial Regex PagePath();
 
     [GeneratedRegex("FullyQualifiedName!?~([^|&) ]+)")]
     private static partial Regex NamePattern();

@@ -10,8 +10,8 @@ internal sealed class FakeCheckout : IDisposable
 {
     private static readonly string[] Utilities =
     [
-        "awk", "basename", "bash", "cat", "chmod", "cp", "diff", "dirname", "env", "git", "grep", "head", "mkdir", "mktemp", "nproc",
-        "paste", "realpath", "rm", "sed", "sha256sum", "sleep", "sort", "tail", "tee", "tr", "wc", "xargs",
+        "awk", "basename", "bash", "cat", "chmod", "cp", "diff", "dirname", "env", "git", "grep", "head", "mkdir", "mktemp", "nice",
+        "nproc", "paste", "realpath", "rm", "sed", "sha256sum", "sleep", "sort", "tail", "tee", "tr", "wc", "xargs",
     ];
 
     private readonly ProcessFolder folder = new();
