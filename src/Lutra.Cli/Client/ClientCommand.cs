@@ -82,6 +82,9 @@ internal abstract class ClientCommand : Command
 
     protected abstract Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken);
 
+    /// <summary>Runs a form of the command that needs no cluster, and so no certificate or login. Returns null for other forms.</summary>
+    protected virtual Task<ExitCode>? TryRunWithoutCluster(ParseResult parsed) => null;
+
     protected virtual IReadOnlyList<string> EndpointsOf(ParseResult parsed) => parsed.GetValue(endpoints) is { Length: > 0 } flags
         ? [.. flags.SelectMany(Split)]
         : Session is not null ? [.. Session.Endpoints.Select(static endpoint => endpoint.ToString().TrimEnd('/'))]
@@ -161,6 +164,8 @@ internal abstract class ClientCommand : Command
     {
         try
         {
+            if (TryRunWithoutCluster(parsed) is { } running)
+                return (int)await running;
             await using var client = Connect(EndpointsOf(parsed), parsed);
 
             // The first token does not count towards the timeout, and a fault shows before the command waits for input.

@@ -15,9 +15,11 @@ internal sealed class SecretKeyOption : Option<string[]>
         HelpName = "FILE";
     }
 
-    public SecretKeyRing Of(ParseResult parsed)
-    {
-        string[] inherited = Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } path ? [path] : [];
-        return new SecretKeyRing(parsed.GetValue(this) is { Length: > 0 } given ? given : inherited, Name);
-    }
+    public SecretKeyRing Of(ParseResult parsed) => new(FilesOf(parsed), Name);
+
+    public bool HasFiles(ParseResult parsed) => FilesOf(parsed).Length > 0;
+
+    private string[] FilesOf(ParseResult parsed) => parsed.GetValue(this) is { Length: > 0 } given ? given
+        : Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } path ? [path]
+        : [];
 }

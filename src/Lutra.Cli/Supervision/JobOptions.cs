@@ -19,6 +19,12 @@ internal sealed record JobOptions(IReadOnlyDictionary<string, string> Variables,
     /// <summary>Receives the job before <see cref="Supervisor.RunAsync"/> returns its task.</summary>
     public Action<IJob>? Started { get; init; }
 
+    /// <summary>
+    /// Is awaited before the job is asked to end by a signal or by <see cref="Replaced"/>. It may be called twice, and must not fail.
+    /// A second signal does not wait for it.
+    /// </summary>
+    public Func<Task>? BeforeStop { get; init; }
+
     /// <summary>Replaces standard input.</summary>
     public ReadOnlyMemory<byte>? Input { get; init; }
 

@@ -18,6 +18,7 @@ internal sealed class Supervisor : ISupervisor, IDisposable
     private readonly List<PosixSignalRegistration> handlers = [];
     private readonly Guard? guard;
     private IJob? running;
+    private Func<Task>? beforeStop;
     private int stopSignal;
     private bool hasTakenInterrupt;
 
@@ -64,6 +65,8 @@ internal sealed class Supervisor : ISupervisor, IDisposable
         {
             options.Started?.Invoke(job);
             var cause = await WaitAsync(job, options, options.DrainTime is null ? CancellationToken.None : Stopping);
+            if (cause is EndCause.Stopping or EndCause.Replaced && options.BeforeStop is { } prepare)
+                await prepare();
             var exit = cause == EndCause.Exited ? await job.Exited : default;
             if (exit.Signal is Signals.Interrupt or Signals.Quit or Signals.Hangup)
                 hasTakenInterrupt = Stop(exit.Signal) && exit.HadTerminal;
@@ -194,6 +197,7 @@ internal sealed class Supervisor : ISupervisor, IDisposable
         lock (gate)
         {
             Stopping.ThrowIfCancellationRequested();
+            beforeStop = options.BeforeStop;
             return running = guard is null ? new WindowsJob(command, options) : new UnixJob(command, options, guard);
         }
     }
@@ -204,14 +208,26 @@ internal sealed class Supervisor : ISupervisor, IDisposable
         lock (gate)
         {
             // A running command decides what SIGHUP means.
-            if (signal is Signals.Interrupt or Signals.Quit or Signals.Terminate || (signal == Signals.Hangup && running is null))
-                Stop(signal);
-            if (running is not null)
+            var stops = signal is Signals.Interrupt or Signals.Quit or Signals.Terminate || (signal == Signals.Hangup && running is null);
+            var isFirstStop = stops && Stop(signal);
+            if (isFirstStop && running is not null && beforeStop is not null)
+                _ = ForwardAfterAsync(beforeStop(), running, signal);
+            else if (running is not null)
                 running.Forward(signal);
             else if (signal == Signals.Suspend)
                 Signals.StopSelf(signal, withGroup: false);
         }
     }));
+
+    private async Task ForwardAfterAsync(Task preparation, IJob job, int signal)
+    {
+        await preparation;
+        lock (gate)
+        {
+            if (running == job)
+                job.Forward(signal);
+        }
+    }
 
     // Returns false if an earlier signal has done it.
     private bool Stop(int signal)

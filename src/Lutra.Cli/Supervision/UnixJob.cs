@@ -18,10 +18,12 @@ internal sealed class UnixJob : IJob
     private readonly AnonymousPipeServerStream? input;
     private readonly JobProcesses processes;
     private readonly Dictionary<string, string> variables;
+
+    // The checks that are running, by process id. Guarded by the gate.
+    private readonly Dictionary<int, TaskCompletionSource<bool>> checks = [];
     private readonly bool isGraceful;
     private GuardOrder order;
     private bool areAllTerminated;
-    private (ProcessGroup Group, TaskCompletionSource<bool> Succeeded) check;
 
     public UnixJob(Executable command, JobOptions options, Guard guard)
     {
@@ -97,10 +99,15 @@ internal sealed class UnixJob : IJob
     public async Task<bool> CheckAsync(string line, TimeSpan timeout)
     {
         var succeeded = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        ProcessGroup check;
         lock (gate)
-            check = (PosixSpawn.Start(PosixSpawn.Shell, ["sh", "-c", $"exec </dev/null >/dev/null; {line}"], variables, null), succeeded);
+        {
+            check = PosixSpawn.Start(PosixSpawn.Shell, ["sh", "-c", $"exec </dev/null >/dev/null; {line}"], variables, null);
+            checks[check.Id] = succeeded;
+        }
+
         await ((Task)Task.WhenAny(succeeded.Task, Exited)).WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        check.Group.Send(Signals.Kill);
+        check.Send(Signals.Kill);
         return succeeded.Task.IsCompleted && await succeeded.Task;
     }
 
@@ -149,8 +156,8 @@ internal sealed class UnixJob : IJob
                 throw new InvalidOperationException($"The command's exit code is lost: {Marshal.GetLastPInvokeErrorMessage()}");
             lock (gate)
             {
-                if (child == check.Group.Id)
-                    check.Succeeded.TrySetResult(status == 0);
+                if (checks.Remove(child, out var succeeded))
+                    succeeded.SetResult(status == 0);
             }
 
             if (child != group.Id)

@@ -28,13 +28,17 @@ internal static class JobTopics
             "lutra run --prefix common/ --prefix shop/ --restart --graceful -- ./shop",
             "lutra run --prefix shop/ --restart --rollout rollouts/shop/ -- ./shop",
             "lutra run --prefix shop/ --only Mail__Host,PORT -- ./shop",
+            "lutra run --register services/web/a=10.0.0.7:80 --check ./healthy -- ./web",
+            "lutra run --file shop.yaml -- ./shop --check-config",
         ],
         $"that of the program; 3 a prefix has no keys; {NotStarted}",
         "With --prefix shop/, the key shop/Mail/Host becomes Mail__Host. Characters other than letters, digits and dots become _. "
         + "Variables that are already set are ignored with a note, and so are those that choose what code runs, such as PATH, "
         + "LD_PRELOAD and NODE_OPTIONS. To store a settings file, use lutra apply.\n\n"
         + "The program gets the terminal, standard input and signals, and lutra exits when it does. It keeps running while the store "
-        + "is down, or has settings that cannot be used.");
+        + "is down, or has settings that cannot be used.\n\n"
+        + "With --register, the program leaves before it is stopped or restarted: lutra tries for 3 seconds to remove the keys, and "
+        + "then waits for --deregister-delay. With --file and no private key, secrets get a placeholder.");
 
     public static HelpTopic RolloutStatus { get; } = new(
         ["lutra rollout status rollouts/shop/", "lutra rollout status rollouts/shop/ --replicas 5 --wait 30m"],

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Lutra.Cli.Commands.Programs.Registrations;
 using Lutra.Cli.Commands.Programs.Rollouts;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
@@ -8,7 +9,7 @@ using Lutra.Client.Connections;
 
 namespace Lutra.Cli.Commands.Programs;
 
-/// <summary>Runs a program with stored settings as its environment.</summary>
+/// <summary>Runs a program with stored settings as its environment, and registers it while it is healthy.</summary>
 internal sealed class RunCommand : JobCommand
 {
     // Without a rollout, settings count as good unless the program fails within this time.
@@ -25,6 +26,7 @@ internal sealed class RunCommand : JobCommand
 
     private readonly PassUserOption passUser = new();
     private readonly RolloutFlags rollout = new();
+    private readonly RegistrationFlags registration = new();
 
     private RunCommand()
         : base("run", "Runs a program with a prefix as its environment")
@@ -35,6 +37,7 @@ internal sealed class RunCommand : JobCommand
         Add(fallbackFile);
         Add(restart);
         rollout.AddTo(this);
+        registration.AddTo(this);
         Add(Graceful);
         Add(grace);
     }
@@ -45,33 +48,57 @@ internal sealed class RunCommand : JobCommand
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
         passUser.Apply(parsed);
-        var environment = settings.Of(client, parsed);
-        var graceTime = parsed.GetValue(grace) ?? JobOptions.DefaultGrace;
-        if (graceTime < TimeSpan.Zero)
-            throw new UsageException("--grace must not be negative.");
+        var environment = settings.Of(client, parsed, isOptional: registration.IsGiven(parsed));
+        if (!environment.Ranges.Any())
+            Refuse(parsed, "needs --prefix", restart, fallbackFile);
+        var graceTime = GraceOf(parsed);
         var path = parsed.GetValue(fallbackFile);
         if (path is not null && (path.Length == 0 || Directory.Exists(path) || OutputFile.IsStream(path)))
             throw new UsageException("--fallback-file must name a regular file.");
         var fallback = path is null ? null : new FallbackFile(path, environment);
-        if (rollout.Of(parsed, environment.Ranges, graceTime) is { } plan)
+        var plan = rollout.Of(parsed, environment.Ranges, graceTime);
+        var service = registration.Of(parsed, environment.Ranges, parsed.GetValue(rollout.Check));
+        if (plan is null && service is null)
+            Refuse(parsed, "needs --rollout or --register", rollout.Check);
+        if (plan is not null)
         {
             if (!parsed.GetValue(restart))
                 throw new UsageException("--rollout needs --restart.");
             return SuperviseAsync(
-                parsed, "--prefix shop/", supervisor => Replica.RunAsync(client, environment, fallback, plan, supervisor));
+                parsed, "--prefix shop/", supervisor => Replica.RunAsync(client, environment, fallback, plan, Registering(supervisor)));
         }
 
         return SuperviseAsync(parsed, "--prefix shop/", async supervisor =>
         {
             var first = await ReadFirstAsync(environment, fallback, supervisor.Stopping);
-            var options = new JobOptions(first.Variables, graceTime) { DrainTime = parsed.GetValue(Graceful) ? graceTime : null };
 
             // Without --restart, nothing is watched, and so no change arrives.
             using var bursts = new ChangeBursts(client, parsed.GetValue(restart) ? [.. environment.Ranges] : []);
             return await KeepCurrentAsync(
-                supervisor, options, first, fallback, stop => bursts.ReadNextAsync(environment.ReadAsync, Timeout.InfiniteTimeSpan, stop));
+                Registering(supervisor), JobOf(parsed, first.Variables), first, fallback,
+                stop => bursts.ReadNextAsync(environment.ReadAsync, Timeout.InfiniteTimeSpan, stop));
         });
+
+        ISupervisor Registering(ISupervisor supervisor) =>
+            service is null ? supervisor : new RegisteringSupervisor(supervisor, client, service);
     }
+
+    protected override Task<ExitCode>? TryRunWithoutCluster(ParseResult parsed)
+    {
+        if (settings.FilesOf(parsed) is not { } files)
+            return null;
+        Refuse(parsed, "cannot be combined with --file", [.. Options.Except([.. settings.OfFiles, passUser, Graceful, grace])]);
+        passUser.Apply(parsed);
+        return SuperviseAsync(parsed, "--file shop.yaml", async supervisor =>
+            await supervisor.RunAsync(JobOf(parsed, await files.ReadAsync(supervisor.Stopping))) ?? supervisor.StopCode);
+    }
+
+    private TimeSpan GraceOf(ParseResult parsed) => parsed.GetValue(grace) < TimeSpan.Zero
+        ? throw new UsageException("--grace must not be negative.")
+        : parsed.GetValue(grace) ?? JobOptions.DefaultGrace;
+
+    private JobOptions JobOf(ParseResult parsed, IReadOnlyDictionary<string, string> variables) =>
+        new(variables, GraceOf(parsed)) { DrainTime = parsed.GetValue(Graceful) ? GraceOf(parsed) : null };
 
     private static async Task<EnvironmentState> ReadFirstAsync(
         StoredEnvironment environment, FallbackFile? fallback, CancellationToken cancellationToken)
@@ -88,7 +115,7 @@ internal sealed class RunCommand : JobCommand
 
     // The program is stopped only once its next environment is at hand, so an outage or a bad value never leaves it down.
     private static async Task<ExitCode> KeepCurrentAsync(
-        Supervisor supervisor, JobOptions options, EnvironmentState state, FallbackFile? fallback,
+        ISupervisor supervisor, JobOptions options, EnvironmentState state, FallbackFile? fallback,
         Func<CancellationToken, Task<EnvironmentState>> readNext)
     {
         var next = readNext(supervisor.Stopping);

@@ -24,17 +24,21 @@ internal sealed class RolloutFlags
 
     private readonly Option<string?> check = new("--check")
     {
-        Description = "In a rollout, a line of shell code that succeeds once the program is ready. It is tried every second",
+        Description = "A line of shell code that succeeds while the program is healthy, for --register and --rollout. It runs every second",
         HelpName = "LINE",
     };
 
-    private readonly DurationOption checkTimeout = new("--check-timeout", "The time within which --check must succeed [default: 1m]");
+    private readonly DurationOption checkTimeout = new(
+        "--check-timeout", "In a rollout, the time within which --check must succeed [default: 1m]");
+
     private readonly DurationOption minReady = new(
         "--min-ready", "In a rollout, how long the program must run before it is ready or is checked [default: 10s; 0 with --check]");
 
     private readonly DurationOption minServing = new(
         "--min-serving",
         "In a rollout, how long the program must be ready before another replica stops [default: 11s; 0 with --min-ready]");
+
+    public Option<string?> Check => check;
 
     public void AddTo(Command command) => Array.ForEach<Option>([rollout, minReady, minServing, check, checkTimeout], command.Add);
 
@@ -48,7 +52,7 @@ internal sealed class RolloutFlags
             throw JobCommand.Usage("--check is empty.");
         if (parsed.GetValue(rollout) is not { } prefix)
         {
-            JobCommand.Refuse(parsed, "needs --rollout", minReady, minServing, check);
+            JobCommand.Refuse(parsed, "needs --rollout", minReady, minServing, checkTimeout);
             return null;
         }
 
