@@ -51,7 +51,7 @@ public sealed partial class ManualLinkTests
     // Other files and folders in the root can be build output or the data of a running node.
     private static IEnumerable<string> SourceFiles()
     {
-        string[] folders = [".ci", "bench", "build", "dashboards", "deploy", "docs", "samples", "scripts", "src", "tests"];
+        string[] folders = [".ci", "bench", "build", "clients", "dashboards", "deploy", "docs", "samples", "scripts", "src", "tests"];
         return folders.SelectMany(folder => FilesBelow(Path.Combine(root, folder)))
             .Concat(Directory.EnumerateFiles(root, "*.md")).Append(Path.Combine(root, "check")).Append(Path.Combine(root, "pack"));
     }

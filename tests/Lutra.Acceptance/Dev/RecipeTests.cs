@@ -32,53 +32,44 @@ public sealed partial class RecipeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_standby_in_Python_takes_over_from_a_command()
+    public async Task A_standby_takes_over()
     {
-        Tools.Require("python3");
         Save("scheduler", "#!/bin/sh\necho scheduling; exec cat");
-        Save("standby.py", Example("/locks/"));
         var active = Start(Example("./scheduler"));
         await PrintsAsync(active, "scheduling");
-        var standby = Start("python3 -u standby.py");
+        var standby = Start(Example("./scheduler"));
         await Poll.UntilAsync(async () => await cluster.Client.ListAsync("scheduler/").CountAsync() == 2);
-        Assert.Empty(standby.Output.Trim());
+        Assert.Empty(standby.StandardOutput.Trim());
         await FinishAsync(active);
-        Assert.Matches(@"step 2 with token \d+", await FinishAsync(standby));
-        Assert.Empty(await cluster.Client.ListAsync("scheduler/").ToListAsync());
+        await PrintsAsync(standby, "scheduling");
     }
 
     [Fact]
     public async Task An_applied_file_reaches_running_programs_also_after_a_restart_of_the_node()
     {
-        Tools.Require("python3");
         Save("shop", "#!/bin/sh\necho \"host=$Mail__Host\"; exec sleep 600");
-        Save("live.py", Example("&initial", Settings));
         await cluster.Client.PutAsync("shop/Mail/Host", "first");
-        await cluster.Client.PutAsync("shop/Old", "x");
-        var (shop, live) = (Start(Example("lutra run", Settings)), Start("python3 live.py"));
+        var shop = Start(Example("lutra run --prefix", Settings));
         await PrintsAsync(shop, "host=first");
-        await PrintsAsync(live, "{'shop/Mail/Host': 'first', 'shop/Old': 'x'}");
 
         Save("shop.yaml", "Mail:\n  Host: second\n");
         await FinishAsync(Start(Example("lutra apply", Settings)));
         await PrintsAsync(shop, "host=second");
-        await PrintsAsync(live, "{'shop/Mail/Host': 'second'}");
 
         cluster.Process(0).Kill();
         cluster.Start(0);
         await cluster.ReadyAsync(0);
         await cluster.Client.PutAsync("shop/Mail/Host", "third");
-        await PrintsAsync(live, "{'shop/Mail/Host': 'third'}");
+        await PrintsAsync(shop, "host=third");
     }
 
     [Fact]
-    public async Task A_service_that_Node_registers_is_found_by_Go_and_nginx()
+    public async Task A_registered_service_is_found_by_nginx_whatever_else_is_registered()
     {
-        foreach (var tool in (string[])["node", "go", "nginx", "jq"])
+        foreach (var tool in (string[])["curl", "nginx", "jq"])
             Tools.Require(tool);
         var (front, service) = ($"127.0.0.1:{LoopbackPorts.Next()}", $"127.0.0.1:{LoopbackPorts.Next()}");
-        Save("register.mjs", Example("process.argv"));
-        Save("main.go", Example("package main"));
+        Save("web", "#!/bin/sh\nexec cat");
         Save("reload.sh", Example("-s reload"));
         Save("web.servers", $"server {service} down;");
         Save("nginx.conf", $$"""
@@ -95,14 +86,14 @@ public sealed partial class RecipeTests : IAsyncLifetime
         using var http = new HttpClient { BaseAddress = new Uri($"http://{front}"), DefaultRequestHeaders = { ConnectionClose = true } };
         Assert.False((await http.GetAsync("/")).IsSuccessStatusCode);
 
-        await cluster.Client.PutAsync("services/web/bad", "} not an address");
+        string[] invalid = ["} }", "127.0.0.1:80800", "127.0.0.1:65536", "127.0.0.1:0", "127.0.0.256:80", "1..1:80", "127.0.0.1:80\n", ""];
+        foreach (var (index, value) in invalid.Index())
+            await cluster.Client.PutAsync($"services/web/bad{index}", value);
         Start(Example("lutra watch"));
-        Start($"node register.mjs {service}");
+        Start(Example("--register")
+            .Replace("10.0.0.7:8080", service, StringComparison.Ordinal).Replace("localhost:8080", service, StringComparison.Ordinal));
         await Poll.UntilAsync(async () => (await http.GetAsync("/")).IsSuccessStatusCode);
-        Assert.Contains(service, await FinishAsync(Start("go run main.go")), StringComparison.Ordinal);
-
-        await cluster.Client.RevokeLeaseAsync((await cluster.Client.GetAsync($"services/web/{service}"))!.Lease);
-        await Poll.UntilAsync(async () => await cluster.Client.GetAsync($"services/web/{service}") is not null);
+        Assert.Equal([$"server {service};"], await File.ReadAllLinesAsync(Path.Combine(folder.Path, "web.servers")));
     }
 
     private static Task PrintsAsync(LutraProcess process, string text) =>

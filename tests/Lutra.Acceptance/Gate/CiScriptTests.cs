@@ -6,7 +6,7 @@ namespace Lutra.Acceptance.Gate;
 public sealed class CiScriptTests : IDisposable
 {
     // The script looks for these in system directories as well, so the fakes cannot provide them.
-    private const string SystemTools = "LUTRA_OPTIONAL_TOOLS=psql go jwcrypto requests gson";
+    private const string SystemTools = "LUTRA_OPTIONAL_TOOLS=psql go jwcrypto";
 
     private readonly FakeCheckout checkout = new(".ci/run");
 
@@ -15,7 +15,7 @@ public sealed class CiScriptTests : IDisposable
         string[] installed =
         [
             "strace", "curl", "zsh", "ip", "mkfs.ext4", "kill", "etcdctl", "etcd", "redis-server", "clang", "dpkg-deb", "systemd-analyze",
-            "psql", "patroni", "node", "npm", "go", "chromium", "python3", "jq", "nginx", "haproxy", "gunicorn", "javac", "shellcheck",
+            "psql", "patroni", "node", "npm", "go", "chromium", "python3", "jq", "nginx", "haproxy", "gunicorn", "shellcheck",
             "pgrep", "certutil",
         ];
         foreach (var tool in installed)
@@ -55,7 +55,7 @@ public sealed class CiScriptTests : IDisposable
     [Theory]
     [InlineData("apt-get", "exit 100", "fish")]
     [InlineData("apt-get", "exit 0", "fish")]
-    [InlineData("micromamba", "exit 1", "kube-apiserver kube-controller-manager minio weed actionlint ruff helm kubectl")]
+    [InlineData("micromamba", "exit 1", "kube-apiserver kube-controller-manager minio weed actionlint ruff mypy helm kubectl")]
     public async Task A_tool_that_cannot_be_installed_fails_the_run_unless_it_is_named(string installer, string script, string tools)
     {
         checkout.Fake($"bin/{installer}", script);

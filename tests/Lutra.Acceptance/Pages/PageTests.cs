@@ -1,4 +1,3 @@
-using Lutra.Acceptance.Clients;
 using Lutra.Acceptance.Packages;
 using Lutra.Acceptance.Processes;
 
@@ -12,6 +11,7 @@ public sealed class PageTests
     [
         ("docs/getting-started/tutorial.md", "", "TutorialTests runs them and compares their output."),
         ("docs/using/locks.md", "", "RecipeTests runs them with the programs of the page."),
+        ("docs/using/consul.md", "consul ", "It needs Consul. The reader has a file in the format of its export."),
         ("docs/getting-started/install.md", "", "They change the machine. See tests/hosts, and the tests in Packages."),
         ("docs/etcd/containers.md", "", "They need Docker or a kubelet. tests/hosts runs them."),
         ("docs/etcd/kubernetes.md", "kube-apiserver ", "It needs nine nodes and a control plane. No test runs it."),
@@ -51,8 +51,8 @@ public sealed class PageTests
 
         if (page == "docs/using/rollouts.md")
             Array.ForEach(["gunicorn", "nginx"], tool => Tools.Require(tool));
-        if (page == "docs/using/languages.md")
-            LanguageExampleTests.RequireTools();
+        if (page == "docs/using/consul.md")
+            Tools.Require("python3");
         if (Runs(page, "./pack ") || Runs(page, "dotnet add "))
             PackageFolder.Require();
         if (Tool.Run("unshare", "--net", "--pid", "--fork", "--mount-proc", "true") is { ExitCode: not 0 } refused)

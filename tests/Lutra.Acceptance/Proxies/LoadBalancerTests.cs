@@ -1,14 +1,15 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
 using Lutra.Acceptance.Browser;
+using Lutra.Acceptance.Clients;
 using Lutra.Acceptance.Links;
 using Lutra.Acceptance.Processes;
-using static Lutra.Acceptance.Clients.LanguageExampleTests;
 
 namespace Lutra.Acceptance.Proxies;
 
-/// <summary>Runs the manual's programs through real proxies.</summary>
+/// <summary>Runs a client and the manual's page through real proxies.</summary>
 [FullTier]
 [Collection(NamespaceNetwork.Collection)]
 public sealed class LoadBalancerTests : IDisposable
@@ -18,6 +19,31 @@ public sealed class LoadBalancerTests : IDisposable
         server { listen 8080; location / { proxy_pass http://lutra; } }
         """;
 
+    private const string Incremented = "incremented ";
+    private const string Watched = "watched ";
+
+    private const string Counter = $$"""
+        import threading
+        client = lutra.Client()
+        def watch():
+            for batch in client.watch("counter"):
+                for change in batch.changes:
+                    sys.stdout.write(f"{{Watched}}{change.entry.value};\n")
+        threading.Thread(target=watch).start()
+        while True:
+            sys.stdout.write(f"{{Incremented}}{client.update('counter', lambda count: str(int(count or 0) + 1))};\n")
+            time.sleep(0.1)
+        """;
+
+    private const string Service = """
+        client = lutra.Client()
+        client.register("services/web/web-1", "web-1")
+        for settings in client.settings("shop/", dict):
+            print(settings)
+        """;
+
+    private const string Standby = "with lutra.Client().lock('scheduler') as lock: print(f'token {lock.token};')";
+
     private readonly ProcessFolder folder = new();
 
     public void Dispose() => folder.Dispose();
@@ -26,10 +52,11 @@ public sealed class LoadBalancerTests : IDisposable
     [InlineData("nginx", null)]
     [InlineData("haproxy", null)]
     [InlineData("nginx", NginxDefaults)]
-    public async Task An_example_the_recipes_and_a_page_go_on_while_nodes_restart_and_are_cut_off(string proxy, string? configuration)
+    public async Task A_client_and_a_page_go_on_while_nodes_restart_and_are_cut_off(string proxy, string? configuration)
     {
-        foreach (var tool in (string[])[proxy, "node", "python3", "chromium"])
-            Tools.Require(tool);
+        Tools.Require(proxy);
+        Tools.Require("chromium");
+        LanguageClients.Require();
 
         // By default nginx sends the upstream's name as the host, which a node would refuse from a browser.
         await using var cluster = await LinkedCluster.StartAsync(3, configuration is null ? [] : ["--allowed-hosts=lutra"]);
@@ -41,9 +68,8 @@ public sealed class LoadBalancerTests : IDisposable
             Body = $"<body><script>{LoadBalancer.Block(LoadBalancer.Page, "EventSource")}</script>",
         }));
         await browser.Page.GotoAsync($"{url}/page");
-        var counter = Start($"LUTRA_ENDPOINTS={url}", "node", Path.Combine(Repository.Root(), "samples/languages/counter.mjs"));
-        var settings = Start("python3", "-c", Recipe("&initial", url, "docs/using/settings.md"));
-        Start("node", "--input-type=module", "-e", Recipe("process.argv", url), "register", "web-1");
+        var counter = StartPython(url, Counter);
+        var settings = StartPython(url, Service);
         await Poll.UntilAsync(async () => await cluster.Client.GetAsync("services/web/web-1") is not null);
 
         // Every node fails in both ways, so each watch loses the one that it uses.
@@ -68,7 +94,7 @@ public sealed class LoadBalancerTests : IDisposable
         {
             var healthy = cluster.Connect([cluster.Url((node + 1) % 3)], LinkedCluster.Patience);
             var active = await HoldAsync(healthy);
-            LutraProcess[] standbys = [.. cluster.All.Select(_ => Start("python3", "-c", Recipe("/locks/", url)))];
+            LutraProcess[] standbys = [.. cluster.All.Select(_ => StartPython(url, Standby))];
             await QueuedAsync(healthy, 4);
             fail();
             await cluster.WritableAsync((node + 1) % 3);
@@ -82,23 +108,6 @@ public sealed class LoadBalancerTests : IDisposable
             var count = Numbers(counter.StandardOutput, Incremented).Length + 2;
             await counter.UntilAsync(() => Numbers(counter.StandardOutput, Watched).Any(value => value >= count));
         }
-    }
-
-    [Fact]
-    public async Task The_lock_recipe_leaves_a_frozen_node()
-    {
-        Tools.Require("python3");
-        await using var cluster = await RealCluster.StartAsync(3);
-        var frozen = (await cluster.LeaderAsync() + 1) % 3;
-        var other = (frozen + 1) % 3;
-        var active = await HoldAsync(cluster.ClientOf(other));
-        var standby = Start("python3", "-c", Recipe("/locks/", $"http://{cluster.Address(frozen)}\", \"http://{cluster.Address(other)}"));
-        await QueuedAsync(cluster.ClientOf(other), 2);
-
-        cluster.Process(frozen).Pause();
-        await active.DisposeAsync();
-        await TokenAsync(standby);
-        Assert.Empty(await cluster.ClientOf(other).ListAsync("scheduler/").ToListAsync());
     }
 
     [Fact]
@@ -143,8 +152,8 @@ public sealed class LoadBalancerTests : IDisposable
         Assert.Contains("second", await http.GetStringAsync(url), StringComparison.Ordinal);
     }
 
-    private static string Recipe(string containing, string url, string page = "docs/using/locks.md") =>
-        LoadBalancer.Block(page, containing).Replace("http://localhost:2379", url, StringComparison.Ordinal);
+    private static int[] Numbers(string output, string prefix) =>
+        [.. Regex.Matches(output, $@"{prefix}(\d+);").Select(match => int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture))];
 
     private static async Task<IAsyncDisposable> HoldAsync(ILutraClient client) => await client.Locks.AcquireAsync("scheduler");
 
@@ -152,11 +161,12 @@ public sealed class LoadBalancerTests : IDisposable
     {
         await standby.ExitedAsync(TimeSpan.FromMinutes(3));
         Assert.True(standby.ExitCode == 0, standby.Output);
-        return Assert.Single(Numbers(standby.StandardOutput, "step 2 with token "));
+        return Assert.Single(Numbers(standby.StandardOutput, "token "));
     }
 
     private Task QueuedAsync(ILutraClient client, int entries) =>
         Poll.UntilAsync(async () => await client.ListAsync("scheduler/").CountAsync() >= entries, () => folder.Story);
 
-    private LutraProcess Start(params string[] command) => folder.Add(LutraProcess.Run(["env", "no_proxy=*", .. command]));
+    private LutraProcess StartPython(string url, string code) =>
+        folder.Add(LutraProcess.Run(["env", $"LUTRA_ENDPOINTS={url}", "LUTRA_TIMEOUT=2m", .. LanguageClients.Python(code)]));
 }
