@@ -1,5 +1,4 @@
 using System.Text;
-using Lutra.Abstractions.Keys;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Output;
 using Lutra.Settings.Documents;
