@@ -36,7 +36,8 @@ public sealed class HistoryCommandTests : IAsyncLifetime
         var unconfirmed = await RunAsync(1, "undo", "4");
         Assert.Contains("Would restore 2 keys.", unconfirmed.Output, StringComparison.Ordinal);
         Assert.Contains("--yes", unconfirmed.Errors, StringComparison.Ordinal);
-        Assert.Equal("restore", Json(await RunAsync(0, "undo", "4", "--prefix", "app/b", "--dry-run", "--yes", "-o", "json")).GetProperty("undo").GetString());
+        var dryRun = await RunAsync(0, "undo", "4", "--prefix", "app/b", "--beyond-folder", "--dry-run", "--yes", "-o", "json");
+        Assert.Equal("restore", Json(dryRun).GetProperty("undo").GetString());
         Assert.Equal(4, node.Node.Revision.Value);
         var confirmed = await RunAsync(0, "undo", "4", "--yes");
         Assert.Contains("Restored 2 keys.", confirmed.Output, StringComparison.Ordinal);
@@ -100,7 +101,7 @@ public sealed class HistoryCommandTests : IAsyncLifetime
                 "Refused 1 key", "--drop-ended-leases",
             ],
             part => Assert.Contains(part, output, StringComparison.Ordinal));
-        await RunAsync(0, "undo", revision, "--yes", "--prefix", "k/s", "--drop-ended-leases");
+        await RunAsync(0, "undo", revision, "--yes", "--prefix", "k/s", "--beyond-folder", "--drop-ended-leases");
         Assert.Equal(0, (await node.Node.GetAsync("k/session"))!.Lease);
     }
 

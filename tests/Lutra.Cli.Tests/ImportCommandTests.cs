@@ -121,16 +121,34 @@ public sealed class ImportCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>,
     }
 
     [Fact]
-    public async Task Ids_may_differ_in_case_and_each_application_may_have_its_own_key()
+    public async Task Only_the_values_that_are_replaced_are_reviewed()
     {
         await Node.PutAsync("links/cD3x", "1");
-        await ImportAsync(0, Lines("links/Cd3x=2"));
-
-        await Node.PutAsync("apps/crm/Db/Key", keys.Encrypt("1"));
+        await Node.PutAsync("crm/Db/Key", keys.Encrypt("1"));
         var other = keys.Encrypt("2", "new.pub");
-        var refusal = await ImportAsync(2, Lines("apps/blog/Name=b", "apps/crm/Name=c", $"apps/crm/Sms/Key={other}"));
-        Assert.Contains("--allow other-key", refusal, StringComparison.Ordinal);
-        await ImportAsync(0, Lines("apps/blog/Name=b", $"apps/shop/Db/Key={other}"));
+        await ImportAsync(0, Lines("links/Cd3x=2", $"crm/Sms/Key={other}", "crm/a.json=["));
+        Assert.Contains("--allow other-key", await ImportAsync(2, Lines($"crm/Db/Key={other}"), "--overwrite"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_late_line_that_the_store_would_refuse_stops_the_first_write()
+    {
+        var first = Lines([.. Enumerable.Range(0, 300).Select(number => $"shop/{number}=v")]);
+        string[] late = [$"shop/large={new string('v', LutraLimits.RequestSizeBytesMax + 100)}", $"{new string('k', 70_000)}=v"];
+        foreach (var pair in late)
+            Assert.Contains("Line 301", await ImportAsync(2, $"{first}\n{Lines(pair)}"), StringComparison.Ordinal);
+
+        AuthChange[] changes =
+        [
+            new AddUser("root", "pw"), new GrantRole("root", "root"), new AddUser("ann", "pw"), new AddRole("shop"),
+            new GrantPermission("shop", new(PermissionKind.Read, Permission.Everything)),
+            new GrantPermission("shop", new(PermissionKind.Write, KeyRange.Prefix("shop/"u8.ToArray()))), new GrantRole("ann", "shop"),
+            new EnableAuth(),
+        ];
+        foreach (var change in changes)
+            await Node.Users.ChangeAsync(change);
+        await ImportAsync(6, $"{first}\n{Lines("till/a=v")}", "--user ann:pw");
+        Assert.Equal("", await ContentAsync());
     }
 
     [Fact]
@@ -163,27 +181,32 @@ public sealed class ImportCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>,
         await using var source = await BackedUpNode.StartAsync();
         await using var held = await source.Node.Locks.AcquireAsync("deploy");
         await source.Node.PutAsync("session", "ann", TimeSpan.FromHours(1));
-        await source.Node.PutAsync("job.cooldown", "web1:4711", TimeSpan.FromHours(1));
+        await source.Node.GrantLeaseAsync(3600, 0xabc);
+        await source.Node.PutAsync(Do.Put("job.cooldown", "web1:4711 abc", 0xabc));
         await source.Node.PutAsync("seen/3f2a9c1b0d4e5", "");
         await source.CompactAsync();
         Assert.Equal(0, (await CommandRun.OfAsync(["backup", "export", source.Backup, file])).Exit);
         var ofBackup = await File.ReadAllTextAsync(file);
 
-        Assert.Contains("without 2 keys of", (await source.RunAsync(0, "export", file)).Errors, StringComparison.Ordinal);
+        Assert.Contains("'job.cooldown'.", (await source.RunAsync(0, "export", file)).Errors, StringComparison.Ordinal);
         Assert.Equal(ofBackup, await File.ReadAllTextAsync(file));
-        await ImportAsync(0, ofBackup + """{"key":"job.cooldown","value":"web1:4711","ttl":600}""");
+        await ImportAsync(0, ofBackup);
         Assert.Equal("other= seen/3f2a9c1b0d4e5= session=ann", await ContentAsync());
         Assert.Equal(3600, (await Node.LeaseAsync((await Node.GetAsync("session"))!.Lease)).GrantedTtlSeconds);
     }
 
     [Fact]
-    public async Task The_locks_in_files_of_earlier_releases_and_of_etcd_are_not_revived()
+    public async Task Only_the_locks_that_a_store_has_marked_are_left_out_without_an_error()
     {
-        string[] locks = ["deploy/3f2a9c1b0d4e5=web1:4711", "deploy.cooldown=web1:4711", "e/694d77aa9e38260f=", "lead/3f2a9c1b0d4e5=web1"];
-        string[] data = ["c/3f2a9c1b0d4e=running", "ff0000=", "own.cooldown=30s", "t/1700000000000=", "u/694d77aa9e38260f=ann"];
-        Assert.Contains("and 3 more", await ImportAsync(0, Lines([.. locks, .. data])), StringComparison.Ordinal);
-        await ImportAsync(0, """{"kvs":[{"key":"eC9h","value":"Yg==","lease":10},{"key":"eQ==","value":"Yg==","lease":"11"}]}""");
-        Assert.Equal(string.Join(' ', data), await ContentAsync());
+        const string OfConsul = """
+            [{"key":"a/.lock","flags":3304740253564472344,"value":""},{"key":"b/.lock","flags":16210313421097356768,"value":"e30="},
+             {"key":"c/.lock","flags":42,"value":"Yg=="}]
+            """;
+        Assert.Contains("left out: 'a/.lock', 'b/.lock'.", await ImportAsync(0, OfConsul), StringComparison.Ordinal);
+        await ImportAsync(0, """{"kvs":[{"key":"eC9h","value":"Yg==","lease":10}]}""");
+        Assert.Contains("'y'", await ImportAsync(4, """{"kvs":[{"key":"eQ==","value":"Yg==","lease":"11"}]}"""), StringComparison.Ordinal);
+        await ImportAsync(0, Lines("d/3f4e8a1c9b2d=10.0.0.7:8080", "e.cooldown=web1:4711"));
+        Assert.Equal("c/.lock=b d/3f4e8a1c9b2d=10.0.0.7:8080 e.cooldown=web1:4711", await ContentAsync());
     }
 
     [Fact]

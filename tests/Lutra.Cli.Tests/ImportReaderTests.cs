@@ -13,7 +13,8 @@ public sealed class ImportReaderTests
     [InlineData(new byte[] { 0x61, 0x0a }, new byte[] { 0xc3, 0xa4 }, "{\"key\":\"a\\n\",\"value\":\"ä\"}")]
     public void Any_bytes_survive_writing_and_reading_a_line(byte[] key, byte[] value, string line)
     {
-        Assert.Equal(line, ExportLine.Write(new KeyValue(key, value, new Revision(2), new Revision(2), 1)));
+        var written = ExportLine.Write(new KeyValue(key, value, new Revision(2), new Revision(2), 1));
+        Assert.Equal($"{line}\n", Encoding.UTF8.GetString(written.Span));
         var read = ImportReader.ReadSingle(line);
         Assert.Equal(key, read.Key.ToArray());
         Assert.Equal(value, read.Value.ToArray());
@@ -25,6 +26,10 @@ public sealed class ImportReaderTests
     [InlineData("{\"key\":\"a\",\"v\\ud800\":\"b\"}", "not valid JSON")]
     [InlineData("""{"key":"a","flags":0,"value":"b!"}""", "Consul")]
     [InlineData("""{"header":{},"count":5}""", "no \"key\"")]
+    [InlineData("""[{"key":"a","value":"ODA4MA=="}]""", "could be text, or base64")]
+    [InlineData("""{"key":"a","flags":0,"value":"8080","note":""}""", "could be text, or base64")]
+    [InlineData("""{"key":"a","value":"b","keys":[]}""", "both a key and a list")]
+    [InlineData("""{"key":"a","value":"b","ttl":9000000001}""", "not between")]
     [InlineData("7", "not a JSON object")]
     [InlineData("{\"key\":\"a\"}", "no \"value\"")]
     [InlineData("{\"value\":\"a\"}", "no \"key\"")]
@@ -45,7 +50,9 @@ public sealed class ImportReaderTests
     [InlineData("{\"key\":\"YQ==\",\"create_revision\":2,\"mod_revision\":\"2\",\"version\":1,\"value\":\"MQ==\"}", "a=1@1")]
     [InlineData("{\"revision\":5,\"count\":1,\"more\":false,\"keys\":[{\"key\":\"a\",\"value\":\"1\"}]}", "a=1@1")]
     [InlineData("""[{"key":"a/","flags":0,"value":""},{"key":"a/port","value":"ODA4MA==","flags":7,"namespace":"n"}]""", "a/=@1 a/port=8080@1")]
-    [InlineData("""{"key":"a","flags":0,"value":"8080","expires":0}""", "a=8080@1")]
+    [InlineData("""{"key":"a","flags":0,"value":"808","expires":0}""", "a=808@1")]
+    [InlineData("""[{"key":"a","value":"8080"},{"key":"b","value":"db.example"}]""", "a=8080@1 b=db.example@1")]
+    [InlineData("""{"key":"a","value":"8080"}""", "a=8080@1")]
     [InlineData("""{"header":{"revision":1}}""", "")]
     [InlineData("[]", "")]
     [InlineData("{\"header\":{},\"kvs\":[]}", "")]
@@ -63,6 +70,7 @@ public sealed class ImportReaderTests
     [Theory]
     [InlineData("""{"key":"a","value":"b"}""", true)]
     [InlineData("""[{"key":"a","value":"b"}]""", true)]
+    [InlineData("{\"revision\":\"5\",\"count\":\"1\",\"more\":\"false\",\"keys\":[\"a\"]}", false)]
     [InlineData("{\"key\":\"a\",\"value\":\"b\",\"note\":1}\n{\"key\":", true)]
     [InlineData("""{"header":{"cluster_id":1,"revision":2},"kvs":[{"key":"YQ""", true)]
     [InlineData("""{"header":{"cluster_id":1}}""", true)]

@@ -18,6 +18,21 @@ test('a draft changes only its own keys, and asks about those that others have c
   }
 });
 
+test('a list is one value when two people change it', () => {
+  const base = settings({ 's/0/host': 'a', 's/0/port': '80', 's/1/host': 'b', 's/1/port': '80', 'users/17': 'ann', 'users/18': 'bob' });
+  const draft = settings({ 's/0/host': 'b', 's/0/port': '80', 'users/17': 'amy', 'users/18': 'bob' });
+  for (const theirs of [{ 's/1/port': '8443' }, { 's/2/host': 'c' }]) {
+    const current = new Map([...base, ...settings(theirs), ['users/18', 'ben']]);
+    for (const keepsMine of [false, true]) {
+      const asked = [];
+      const merged = merge(base, draft, current, name => asked.push(name) && keepsMine);
+      assert.deepEqual(asked, ['s/']);
+      assert.deepEqual(merged, new Map([...keepsMine ? draft : current, ['users/17', 'amy'], ['users/18', 'ben']]));
+    }
+  }
+  assert.equal(documentOf(settings({ 's/0': 'a', 's/1': 'b', 't/1': 'c' })), '{"s":["a","b"],"t":{"1":"c"}}');
+});
+
 test('a joined document has exactly its keys', () => {
   const keys = new Map([['a', '1'], ['a/b', '2'], ['c%2Fd', '3'], ['e//f', ''], ['__proto__/x', '4'], ['', '5'], ['toJSON', '6']]);
   assert.deepEqual(new Map(parseExportedDocument('', documentOf(keys)).map(({ key, value }) => [decode(key), decode(value)])), keys);

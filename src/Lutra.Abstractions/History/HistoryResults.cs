@@ -87,7 +87,7 @@ public enum UndoAction
     /// <summary>Nothing: the key is already as it was before.</summary>
     AlreadyUndone,
 
-    /// <summary>Skipped: a later revision changed the key, it belongs to a state machine, or a revert leaves it to its lease.</summary>
+    /// <summary>Skipped: a later revision changed the key, or it belongs to a lock, a service, a state machine or a lease.</summary>
     ChangedSince,
 
     /// <summary>Skipped: the lease of the previous version has ended.</summary>

@@ -73,13 +73,6 @@ internal abstract class ClientCommand : Command
     /// <summary>For a command that always uses gRPC.</summary>
     protected void HasNoTransport() => Options.Remove(transport);
 
-    /// <summary>For a command whose <c>--user</c> has a further meaning. It overrides <see cref="LoginOf"/>.</summary>
-    protected void ReplaceUserOption(Option option)
-    {
-        user.RemoveFrom(this);
-        Add(option);
-    }
-
     protected abstract Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken);
 
     /// <summary>Runs a form of the command that needs no cluster, and so no certificate or login. Returns null for other forms.</summary>
@@ -126,7 +119,7 @@ internal abstract class ClientCommand : Command
 
     /// <summary>The user of the command, or null.</summary>
     protected ClientCredentials? UserOf(ParseResult parsed) =>
-        SessionWithout(parsed, "--token-file", "--token-command") is { } session && (!IsGiven(parsed, "--user") || LoginOf(parsed) is null)
+        SessionWithout(parsed, "--token-file", "--token-command") is { } session && !IsGiven(parsed, "--user")
             ? session.Credentials
             : user.Of(parsed, LoginOf(parsed));
 

@@ -40,8 +40,6 @@ internal sealed class ClientUserFlag
         command.Add(tokenCommand);
     }
 
-    public void RemoveFrom(Command command) => command.Options.Remove(user);
-
     public string? TextOf(ParseResult parsed) => Choose(parsed, parsed.GetValue(user)).Login;
 
     /// <summary>Whether logging in would ask for a password, or run a command that could.</summary>

@@ -35,13 +35,10 @@ internal static class TransactionParser
     };
 
     /// <summary>Refuses a <c>del-prefix</c> that lacks the slash of a folder, as <c>lutra del</c> does.</summary>
-    public static async Task GuardFoldersAsync(ILutraClient client, TransactionOperation transaction, CancellationToken cancellationToken)
+    public static void RequireFolders(TransactionOperation transaction)
     {
         foreach (var delete in transaction.Then.Concat(transaction.Else).OfType<DeleteOperation>().Where(each => !each.Range.IsSingleKey))
-        {
-            if (FolderGuard.For(TextFormat.Utf8.GetString(delete.Range.From.Span)) is { } guard)
-                await guard.CheckAsync(client, cancellationToken);
-        }
+            BeyondFolderOption.RequireFolder(TextFormat.Utf8.GetString(delete.Range.From.Span));
     }
 
     private static CompareTarget Target(string word, string text) => word switch

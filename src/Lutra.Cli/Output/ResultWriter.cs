@@ -18,6 +18,10 @@ internal sealed class ResultWriter(OutputFormat asked)
         Out = new AnsiConsoleOutput(StandardStreams.RawOut),
         Ansi = Console.IsOutputRedirected ? AnsiSupport.No : AnsiSupport.Detect,
         ColorSystem = Console.IsOutputRedirected ? ColorSystemSupport.NoColors : ColorSystemSupport.Detect,
+
+        // The streams decide whether there is a terminal. Spectre would go by variables such as JENKINS_URL.
+        Interactive = InteractionSupport.Yes,
+        Enrichment = new ProfileEnrichment { UseDefaultEnrichers = false },
     });
 
     /// <summary>Whether escape sequences for colours may be written to <see cref="StandardStreams.RawOut"/>.</summary>

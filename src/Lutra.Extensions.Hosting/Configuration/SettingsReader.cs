@@ -56,6 +56,7 @@ internal sealed class SettingsReader(ILutraClient store, string prefix)
         Action<SettingsVersion, long> changed, Func<long> seen, FailureReporter reporter, CancellationToken cancellationToken)
     {
         var values = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        var machines = new HashSet<string>(StringComparer.Ordinal);
         var previous = seen();
         var watch = new ListAndWatch(store, range) { MayBeginLocally = MayReadLocally, Reporter = reporter };
         return watch.FollowAsync(Apply, interrupted: _ => previous = seen(), cancellationToken);
@@ -64,9 +65,9 @@ internal sealed class SettingsReader(ILutraClient store, string prefix)
         {
             // The prefix may enclose a busy cache.
             var concernsSettings = watch.HasListedLast;
-            foreach (var (isDelete, key, _) in batch.Events)
+            foreach (var (isDelete, key, _) in batch.Events.OrderBy(static each => each.Current.Key, StoredSettings.KeyOrder))
             {
-                var isSetting = !isDelete && StoredSettings.IsSetting(key);
+                var isSetting = !isDelete && StoredSettings.IsSetting(key, machines);
                 concernsSettings |= values.Remove(PathOf(key)) || isSetting;
                 if (isSetting)
                     values[PathOf(key)] = key.Text();
@@ -91,11 +92,12 @@ internal sealed class SettingsReader(ILutraClient store, string prefix)
     private async Task<SettingsVersion> ReadAsync(Revision revision, ReadOptions options, CancellationToken cancellationToken)
     {
         var values = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        var machines = new HashSet<string>(StringComparer.Ordinal);
         var pages = new RangePager(store, options).PagesAsync(new RangeOperation(range, Revision: revision), cancellationToken);
         await foreach (var page in pages.ConfigureAwait(false))
         {
             revision = page.Revision;
-            foreach (var key in page.KeyValues.Where(StoredSettings.IsSetting))
+            foreach (var key in page.KeyValues.Where(key => StoredSettings.IsSetting(key, machines)))
                 values[PathOf(key)] = key.Text();
         }
 

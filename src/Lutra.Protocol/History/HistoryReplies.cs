@@ -18,6 +18,9 @@ internal sealed record ChangeReply(
 {
     /// <summary>The prefix of the state machine for which an undo has left the key out.</summary>
     public string? StateMachine { get; init; }
+
+    /// <summary>One of <see cref="HistoryNames.Owners"/>, if an undo leaves the key to it.</summary>
+    public string? Owner { get; init; }
 }
 
 /// <summary>A page of keys that differ between <paramref name="FromRevision"/> and <paramref name="Revision"/>.</summary>
@@ -31,16 +34,22 @@ internal sealed record DifferenceReply(KeyValueBody? Before = null, KeyValueBody
 
     /// <summary>The prefix of the state machine for which a revert has left the key out.</summary>
     public string? StateMachine { get; init; }
+
+    /// <summary>One of <see cref="HistoryNames.Owners"/>, if a revert has left the key to it.</summary>
+    public string? Owner { get; init; }
 }
 
 /// <summary>The revision that was current at a time.</summary>
 internal sealed record RevisionReply(long Revision);
 
-/// <summary>The names of the members of two enums, in their order.</summary>
+/// <summary>The names of the members of three enums, in their order.</summary>
 internal static class HistoryNames
 {
     /// <summary>Of <c>ChangeKind</c>.</summary>
     public static IReadOnlyList<string> Types { get; } = ["put", "delete", "lease_revoked", "lease_expired"];
+
+    /// <summary>Of <c>KeyOwner</c>.</summary>
+    public static IReadOnlyList<string> Owners { get; } = ["lock", "service", "lease"];
 
     /// <summary>Of <c>UndoAction</c>.</summary>
     public static IReadOnlyList<string> UndoActions { get; } = ["restore", "restore_without_lease", "delete", "already_undone", "changed_since", "lease_ended"];

@@ -103,9 +103,6 @@ public sealed record LutraServerOptions
 
     public EtcdFaceOptions Etcd { get; init; } = new();
 
-    /// <summary>Checks YAML for the console. The program supplies it, so that the libraries do not depend on a YAML parser.</summary>
-    internal Func<string, string?>? FindYamlFault { get; init; }
-
     /// <summary>The options that are rows of <see cref="OptionTable"/> and depend on no others.</summary>
     internal static LutraServerOptions Of(OptionValues values) => new()
     {

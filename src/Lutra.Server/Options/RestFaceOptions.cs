@@ -1,5 +1,6 @@
 using Lutra.Node.Model.Options;
 using Lutra.Server.Rest.Health;
+using Lutra.Settings.Review;
 using Lutra.Tls;
 
 namespace Lutra.Server.Rest;
@@ -33,6 +34,9 @@ public sealed record RestFaceOptions
 
     /// <summary>The clock for timeouts.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>Checks YAML in a review. The program supplies it, so that the libraries do not depend on a YAML parser.</summary>
+    internal FaultFinder? FindYamlFault { get; init; }
 
     internal int TransactionOperationsMax { get; private init; } = LutraLimits.TransactionOperationsMax;
 

@@ -15,9 +15,8 @@ namespace Lutra.Server.WebConsole;
 [JsonSerializable(typeof(DifferenceView))]
 [JsonSerializable(typeof(SyntaxVerdict))]
 [JsonSerializable(typeof(CopyPreview))]
-[JsonSerializable(typeof(ReviewedChange))]
+[JsonSerializable(typeof(ImportVerdict))]
 [JsonSerializable(typeof(MistakeView[]))]
-[JsonSerializable(typeof(ExportPiece))]
 [JsonSerializable(typeof(FilePiece))]
 [JsonSerializable(typeof(bool))]
 [JsonSerializable(typeof(KeyEntry[]))]
@@ -36,8 +35,8 @@ internal sealed record MistakeView(string Kind, string Text)
         [.. review.Mistakes.Select(mistake => new MistakeView(MistakeNames.Of(mistake.Kind), mistake.Text))];
 }
 
-/// <param name="Last">The key after which the next piece begins; null at the end.</param>
-internal sealed record ExportPiece(string Lines, long Keys, long LeftOut, byte[]? Last);
+/// <param name="Spared">The keys of services and state machines among the deletions.</param>
+internal sealed record ImportVerdict(MistakeView[] Mistakes, IReadOnlyList<byte[]> Spared);
 
 /// <param name="Text">Null unless it is a settings file.</param>
 internal sealed record FilePiece(IReadOnlyList<ImportedKey> Keys, IReadOnlyList<string> Notes, string? Text = null);

@@ -10,13 +10,21 @@ namespace Lutra.Server.WebConsole;
 /// <summary>Sends a response that may have megabytes within the node's memory limit.</summary>
 internal static class ConsoleReply
 {
-    public static async Task SendAsync<T>(RestCall call, T value, JsonTypeInfo<T> shape)
+    public static Task SendAsync<T>(RestCall call, T value, JsonTypeInfo<T> shape) =>
+        SendAsync(call, json =>
+        {
+            JsonSerializer.Serialize(json, value, shape);
+            return Task.CompletedTask;
+        });
+
+    /// <param name="write">What it holds is garbage by the time the response waits for a slow client.</param>
+    public static async Task SendAsync(RestCall call, Func<Utf8JsonWriter, Task> write)
     {
         var output = new RestOutput(call.Http.Response, MediaTypes.Json);
         try
         {
             await using (var json = new Utf8JsonWriter(output.Body, LutraJson.WriterOptions))
-                JsonSerializer.Serialize(json, value, shape);
+                await write(json);
             using var sending = await call.Client.ReserveResponseAsync(output.Body.Length, call.Aborted);
             output.EndResult();
             if (sending is not null)

@@ -7,7 +7,6 @@ using Lutra.Server.Calls.Errors;
 using Lutra.Server.Doctor;
 using Lutra.Server.Rest;
 using Lutra.Server.Rest.Requests;
-using Lutra.Settings.Review;
 
 namespace Lutra.Server.WebConsole;
 
@@ -25,13 +24,11 @@ internal sealed class ConsoleRoutes
     private readonly LutraNode node;
     private readonly bool hasLab;
 
-    public ConsoleRoutes(
-        LutraNode node, ConsoleAccess access, ClusterReports reports, LabFiles? lab, Func<string, string?>? findYamlFault)
+    public ConsoleRoutes(LutraNode node, ConsoleAccess access, ClusterReports reports, LabFiles? lab)
     {
         this.node = node;
         this.access = access;
         hasLab = lab is not null;
-        var edits = new EditReview(findYamlFault);
         Routes =
         [
             RestRoute.Get("/", RequiredAccess.None, RedirectBrowserAsync),
@@ -48,10 +45,10 @@ internal sealed class ConsoleRoutes
             RestRoute.Get("/console/leases", RequiredAccess.User, IfOpen(LeasePages.SendLeasesAsync)),
             RestRoute.Get("/console/lease", RequiredAccess.User, IfOpen(LeasePages.SendLeaseAsync)),
             RestRoute.Post("/console/difference", RequiredAccess.User, IfOpen(ValueInspection.SendDifferenceAsync)),
-            RestRoute.Post("/console/yaml", RequiredAccess.User, IfOpen(call => ValueInspection.SendSyntaxAsync(call, findYamlFault))),
-            RestRoute.Post("/console/review", RequiredAccess.User, IfOpen(ValueInspection.ReviewImportAsync)),
-            RestRoute.Post("/console/edit-review", RequiredAccess.User, IfOpen(call => ValueInspection.ReviewEditAsync(call, edits))),
-            RestRoute.Post("/console/document-review", RequiredAccess.Keys, IfOpen(call => KeyTransfer.ReviewDocumentAsync(call, edits))),
+            RestRoute.Post("/console/yaml", RequiredAccess.User, IfOpen(ValueInspection.SendSyntaxAsync)),
+            RestRoute.Post("/console/review", RequiredAccess.Keys, IfOpen(KeyTransfer.ReviewImportAsync)),
+            RestRoute.Post("/console/edit-review", RequiredAccess.User, IfOpen(ValueInspection.ReviewEditAsync)),
+            RestRoute.Post("/console/document-review", RequiredAccess.Keys, IfOpen(KeyTransfer.ReviewDocumentAsync)),
             RestRoute.Get("/console/compare", RequiredAccess.Keys, IfOpen(KeyTransfer.CompareAsync)),
             RestRoute.Get("/console/copy", RequiredAccess.Keys, IfOpen(KeyTransfer.PreviewCopyAsync)),
             RestRoute.Post("/console/copy", RequiredAccess.Keys, IfOpen(KeyTransfer.CopyAsync))

@@ -13,8 +13,11 @@ namespace Lutra.Server.WebConsole;
 /// <summary>Writes and reads the console's files, piece by piece, with the code of <c>lutra export</c> and <c>lutra import</c>.</summary>
 internal static class FileTransfer
 {
-    private const int PieceLength = 2 * 1024 * 1024;
-    private const int PieceLeases = 1000;
+    // Each lease takes a request to the leader.
+    private const int PieceKeys = 2000;
+
+    // A piece is in memory as keys, as lines and as JSON.
+    private const int Copies = 3;
 
     /// <summary>Returns the next lines of a folder's export.</summary>
     public static async Task ExportAsync(RestCall call)
@@ -24,25 +27,23 @@ internal static class FileTransfer
         call.Count(range);
         if (query.Bytes("after", "after_base64") is { } after && range.Contains(after))
             range = range with { From = RangePager.KeyAfter(after) };
-        var (exporter, revision, last) = (new Exporter(call.Node), new Revision(query.Number("revision")), (byte[]?)null);
-        await using var lines = new StringWriter { NewLine = "\n" };
-        using (await call.Client.ReserveRequestAsync(call.Api.Options.RequestSizeBytesMax, call.Aborted))
+        var read = await ValuePage.FitAsync(call, new RangeOperation(range, PieceKeys, new Revision(query.Number("revision"))));
+        await ConsoleReply.SendAsync(call, async json =>
         {
-            var (pager, leased) = (new RangePager(call.Node), 0);
-            await foreach (var page in pager.PagesAsync(new RangeOperation(range, Revision: revision), call.Aborted))
-            {
-                await exporter.WriteAsync(page.KeyValues, lines, call.Aborted);
-                last = page.More ? page.KeyValues[^1].Key.ToArray() : null;
-
-                // Each lease takes a request to the leader.
-                leased += page.KeyValues.Count(key => key.Lease != 0);
-                if (lines.GetStringBuilder().Length >= PieceLength || leased >= PieceLeases)
-                    break;
-            }
-        }
-
-        var piece = new ExportPiece(lines.ToString(), exporter.Written, exporter.LeftOut, last);
-        await ConsoleReply.SendAsync(call, piece, ConsoleJson.Default.ExportPiece);
+            var pageBytes = Math.Max(ValuePage.PageBytes, call.Api.Options.RequestSizeBytesMax);
+            using var memory = await call.Client.ReserveRequestAsync((long)Copies * pageBytes, call.Aborted);
+            var (page, exporter) = (await call.Node.RangeAsync(read, default, call.Aborted), new Exporter(call.Node));
+            using var lines = new MemoryStream();
+            await exporter.WriteAsync(page.KeyValues, lines, call.Aborted);
+            json.WriteStartObject();
+            json.WritePropertyName("lines");
+            ExportLine.WriteText(json, lines.GetBuffer().AsSpan(0, (int)lines.Length));
+            json.WriteNumber("keys", exporter.Written);
+            json.WriteString("notes", string.Join(' ', exporter.Notes));
+            if (page.More)
+                json.WriteBase64String("last", page.KeyValues[^1].Key.Span);
+            json.WriteEndObject();
+        });
     }
 
     /// <summary>Returns the keys of an export, or the text of a settings file. The body is the file from the given line on.</summary>

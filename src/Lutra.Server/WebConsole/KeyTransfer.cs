@@ -1,3 +1,4 @@
+using Lutra.Abstractions.Keys;
 using Lutra.Protocol.History;
 using Lutra.Protocol.Http;
 using Lutra.Protocol.Json;
@@ -76,24 +77,47 @@ internal static class KeyTransfer
         await ConsoleReply.SendAsync(call, settings, ConsoleJson.Default.Settings);
     }
 
-    /// <summary>Returns the mistakes that <c>lutra apply</c> would find in the body, and those of an edit if it is one.</summary>
-    public static async Task ReviewDocumentAsync(RestCall call, EditReview edits)
+    /// <summary>Returns the mistakes that <c>lutra apply</c> would find in the body.</summary>
+    public static async Task ReviewDocumentAsync(RestCall call)
     {
-        var query = call.ParseQuery(["prefix", "prune", "is_edit"]);
+        var query = call.ParseQuery(["prefix", "prune"]);
         using var documents = new DocumentCall(call, query);
         var document = await documents.ReadBodyAsync();
-        var plan = new SettingsPlan(await documents.ReadStoredAsync(), document, query.Flag("prune"));
-        await ValueInspection.ReplyAsync(call, plan.Review, edits, query.Flag("is_edit") ? plan.Changes : []);
+        var plan = new SettingsPlan(await documents.ReadStoredAsync(), document, query.Flag("prune"), call.Api.Options.FindYamlFault);
+        call.Reply(MistakeView.Of(plan.Review), ConsoleJson.Default.MistakeViewArray);
+    }
+
+    /// <summary>Checks one batch of an import as <c>lutra import</c> does, and finds the keys that it must not delete.</summary>
+    public static async Task ReviewImportAsync(RestCall call)
+    {
+        var keys = await ReadBatchAsync(call);
+        await ImportedKey.CheckPermissionsAsync(call.Node, keys, call.Aborted);
+        var (review, spared) = (new ChangeReview(ChangeSource.Copy, call.Api.Options.FindYamlFault), new List<byte[]>());
+        var machines = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var key in keys.Where(static each => each.Revision != 0))
+        {
+            if (await KeyTree.ReadAsync(call, key.Key) is not { } stored)
+                continue;
+            if (key.Value is not null)
+                review.AddReplacement(stored, key.Value);
+            else if (KeyKinds.Of(stored, machines) is not (KeyKind.Text or KeyKind.Binary))
+                spared.Add(key.Key);
+        }
+
+        call.Reply(new ImportVerdict(MistakeView.Of(review), spared), ConsoleJson.Default.ImportVerdict);
     }
 
     /// <summary>Writes one batch of an import as one revision.</summary>
-    public static async Task ImportAsync(RestCall call)
+    public static async Task ImportAsync(RestCall call) =>
+        Reply(call, await ImportedKey.TryWriteAsync(call.Node, await ReadBatchAsync(call), call.Aborted));
+
+    private static async Task<ImportedKey[]> ReadBatchAsync(RestCall call)
     {
         call.RequireNoQuery();
         var keys = await JsonBody.ReadAsync(call, static (body, _) => body, ConsoleJson.Default.ImportedKeyArray);
         if (keys.Length is 0 or > LutraLimits.AtomicWriteKeysMax || keys.Any(each => each is not { Key.Length: > 0 }))
             throw new RefusedException(Problem.Malformed($"A batch must have 1 to {LutraLimits.AtomicWriteKeysMax} keys, none of them empty."));
-        Reply(call, await ImportedKey.TryWriteAsync(call.Node, keys, call.Aborted));
+        return keys;
     }
 
     // A plan holds the source and the destination, whose sizes are not known before they are read.
@@ -108,6 +132,7 @@ internal static class KeyTransfer
         {
             Moves = query.Flag("moves"),
             OnlyMissing = query.Flag("only_missing"),
+            FindYamlFault = call.Api.Options.FindYamlFault,
         };
         call.Count(request.Source);
         return request;

@@ -4,7 +4,6 @@ using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest;
 using Lutra.Server.Rest.Requests;
 using Lutra.Settings.Diffs;
-using Lutra.Settings.Documents;
 using Lutra.Settings.Review;
 
 namespace Lutra.Server.WebConsole;
@@ -32,26 +31,16 @@ internal static class ValueInspection
         await ConsoleReply.SendAsync(call, view, ConsoleJson.Default.DifferenceView);
     }
 
-    public static async Task SendSyntaxAsync(RestCall call, Func<string, string?>? findFault)
+    public static async Task SendSyntaxAsync(RestCall call)
     {
         call.RequireNoQuery();
+        var findFault = call.Api.Options.FindYamlFault;
         var fault = await InspectAsync(call, body => findFault?.Invoke(Encoding.UTF8.GetString(body).TrimStart('\ufeff')));
         call.Reply(new SyntaxVerdict(fault), ConsoleJson.Default.SyntaxVerdict);
     }
 
-    public static async Task ReviewImportAsync(RestCall call)
-    {
-        call.RequireNoQuery();
-        var change = await JsonBody.ReadAsync(call, static (body, _) => body, ConsoleJson.Default.ReviewedChange);
-        ReviewedKey[] keys = [.. change.Written, .. change.Replaced, .. change.Unchanged, .. change.Kept];
-        if (keys.Any(key => key is null || (key.Secret is { } value && !SecretForm.IsMarked(value))))
-            throw new RefusedException(Problem.Malformed("Each key must have a name, and no value other than an encrypted one."));
-        var review = await InTurnAsync(call, () => new ChangeReview(ChangeSource.Import).Add(change));
-        call.Reply(MistakeView.Of(review), ConsoleJson.Default.MistakeViewArray);
-    }
-
     /// <summary>The body is the old value followed by the new one. Without <c>before_bytes</c>, the key is new.</summary>
-    public static async Task ReviewEditAsync(RestCall call, EditReview edits)
+    public static async Task ReviewEditAsync(RestCall call)
     {
         var query = call.ParseQuery(["key", "key_base64", "before_bytes"]);
         var (key, beforeBytes) = (call.Key(query), query.Number("before_bytes"));
@@ -59,36 +48,19 @@ internal static class ValueInspection
         if (beforeBytes < 0 || beforeBytes > body.Length)
             throw new RefusedException(Problem.Malformed("'before_bytes' exceeds the length of the body."));
         var edit = new KeyDifference(query.Has("before_bytes") ? Version(..(int)beforeBytes) : null, Version((int)beforeBytes..));
-        await ReplyAsync(call, await EditReview.OfKeyAsync(call.Node, edit, call.Aborted), edits, [edit]);
+        var review = await ChangeReview.OfEditAsync(call.Node, edit, call.Api.Options.FindYamlFault, call.Aborted);
+        call.Reply(MistakeView.Of(review), ConsoleJson.Default.MistakeViewArray);
 
         KeyValue Version(Range part) => new(key, body.AsMemory(part), default, default, Version: 1);
-    }
-
-    /// <summary>Returns the mistakes of a review, with those in the syntax of edited values.</summary>
-    public static async Task ReplyAsync(RestCall call, ChangeReview review, EditReview edits, IEnumerable<KeyDifference> edited)
-    {
-        call.Reply(await InTurnAsync(call, Check), ConsoleJson.Default.MistakeViewArray);
-
-        MistakeView[] Check()
-        {
-            foreach (var edit in edited)
-                edits.CheckSyntax(review, edit);
-            return MistakeView.Of(review);
-        }
     }
 
     private static async Task<T> InspectAsync<T>(RestCall call, Func<byte[], T> inspect)
     {
         var body = await RequestBody.ReadAsync(call, RequestBody.JsonSizeBytesMax(call.Api.Options), static (bytes, _) => bytes.ToArray());
-        return await InTurnAsync(call, () => inspect(body));
-    }
-
-    private static async Task<T> InTurnAsync<T>(RestCall call, Func<T> inspect)
-    {
         await Turn.WaitAsync(call.Aborted);
         try
         {
-            return await Task.Run(inspect, call.Aborted);
+            return await Task.Run(() => inspect(body), call.Aborted);
         }
         finally
         {

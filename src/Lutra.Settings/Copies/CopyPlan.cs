@@ -25,7 +25,7 @@ internal sealed class CopyPlan
         this.store = store;
         this.request = request;
         Revision = revision;
-        Review = new ChangeReview(request.OnlyMissing ? ChangeSource.CopyOfMissing : ChangeSource.Copy);
+        Review = new ChangeReview(request.OnlyMissing ? ChangeSource.CopyOfMissing : ChangeSource.Copy, request.FindYamlFault);
     }
 
     /// <summary>The revision that was read. The same request at this revision gives the same plan.</summary>
@@ -107,9 +107,9 @@ internal sealed class CopyPlan
     private async Task<List<ReviewedKey>> ReadNeighboursAsync(List<KeyValue> originals, CancellationToken cancellationToken)
     {
         var (folder, target) = (request.SettingsFolder(), request.TargetText);
-        if (folder == target && request.IsPrefix)
-            return [];
         var hasSecrets = originals.Exists(static key => ReviewedKey.Of(key).Secret is not null);
+        if ((folder == target && request.IsPrefix) || !(hasSecrets || request.OnlyMissing))
+            return [];
         var stored = await StoredNeighbours.ReadAsync(store, folder, hasSecrets, Revision, cancellationToken);
         return stored.FindAll(key => request.IsPrefix ? !key.Name.StartsWith(target, StringComparison.Ordinal) : key.Name != target);
     }
@@ -133,25 +133,44 @@ internal sealed class CopyPlan
     private List<KeyValue> Choose(List<KeyValue> source)
     {
         SourceKeys = source.Count;
+        if (request is { IsPrefix: true, Moves: false })
+            return ChooseOfFolder(source);
+        RefuseOrderedKeys(source);
+        if (!request.Moves && source.Exists(static key => KeyKinds.Of(key) == KeyKind.Record))
+            throw Refusal($"{Describe(source)} is the record of a service, which a copy never carries. To give it another name, move it.");
         var leased = source.FindAll(key => key.Lease != 0);
-
-        // Locks and registrations belong to the programs that use the source. They may also come and go during the preview.
-        if (leased.Count > 0 && request is { IsPrefix: true, Moves: false })
-        {
-            notes.Add($"Keys with a lease are not copied: {Describe(leased)}.");
-            return source.FindAll(key => key.Lease == 0);
-        }
-
         if (leased.Count > 0)
             notes.Add($"Keys keep their lease, and will also expire under the new name: {Describe(leased)}.");
         guards.Add(new Compare(request.Source, CompareTarget.ModRevision, CompareResult.Less, Revision.Next.Value));
         return source;
     }
 
+    /// <summary>Leaves out what belongs to the programs that use the source. Their keys may also come and go during the preview.</summary>
+    private List<KeyValue> ChooseOfFolder(List<KeyValue> source)
+    {
+        RefuseOrderedKeys(source.FindAll(static key => key.Lease == 0));
+        var byReason = source.ToLookup(key => KeyKinds.Of(key) switch
+        {
+            KeyKind.Record => "The records of services are not copied",
+            _ when key.Lease != 0 => "Keys with a lease are not copied",
+            KeyKind.Binary when request.OnlyMissing => "Binary values are no settings, and are not copied",
+            _ => null,
+        });
+        foreach (var skipped in byReason.Where(static group => group.Key is not null))
+        {
+            var names = new KeyNames();
+            foreach (var key in skipped)
+                names.Add(key.Key.Span);
+            notes.Add(names.Sentence(skipped.Key!)!);
+        }
+
+        return [.. byReason[null]];
+    }
+
     private void Plan(List<KeyValue> originals, List<KeyValue> destination, List<ReviewedKey> neighbours)
     {
         var existingKeys = destination.ConvertAll(each => each.Key);
-        var settings = destination.FindAll(StoredSettings.IsSetting);
+        var settings = destination.FindAll(static key => StoredSettings.IsSetting(key));
         var names = settings.Select(static key => key.KeyText()).Concat(neighbours.Select(static key => key.Name));
         var shape = request.OnlyMissing ? new SettingsShape(request.SettingsFolder(), names) : null;
         var equal = new List<KeyValue>();
@@ -184,7 +203,7 @@ internal sealed class CopyPlan
         var kept = settings.Except([.. equal, .. changes.Select(static change => change.Before).OfType<KeyValue>()]);
         var beside = neighbours.Select(key => moved.Contains(key.Name) ? key with { Name = "" } : key);
         Review.Add(ReviewedChange.Of(changes, equal, kept), beside);
-        RefuseOrderedKeys([.. originals, .. changes.Select(change => change.Before).OfType<KeyValue>()]);
+        RefuseOrderedKeys([.. changes.Select(change => change.Before).OfType<KeyValue>()]);
         var sizeBytes = SizeOf(changes.Select(change => change.After!)) + guards.Sum(guard => guard.Range.From.Length);
         if (request.Moves)
         {
@@ -202,12 +221,10 @@ internal sealed class CopyPlan
     /// <summary>Locks and state machines order their keys by revision, which a copy does not keep.</summary>
     private static void RefuseOrderedKeys(List<KeyValue> keys)
     {
-        var classifier = new KeyClassifier();
-        if (keys.Find(key => classifier.KindOf(key) != KeyKind.Data) is not { } ordered)
-            return;
-        throw Refusal(classifier.Machines.FirstOrDefault() is { } machine
-            ? $"{SettingNames.Quote(machine)} is a state machine, whose log cannot be written again. Choose keys beside it."
-            : $"{Describe([ordered])} belongs to a lock or an election. Stop its holder first, or choose keys beside it.");
+        if (keys.Select(static key => KeyKinds.MachineOf(key)).FirstOrDefault(static prefix => prefix is not null) is { } machine)
+            throw Refusal($"{SettingNames.Quote(machine)} is a state machine, whose log cannot be written again. Choose keys beside it.");
+        if (keys.Find(static key => KeyKinds.Of(key) == KeyKind.Lock) is { } entry)
+            throw Refusal($"{Describe([entry])} belongs to a lock or an election. Wait until it is gone, or choose keys beside it.");
     }
 
     private static long SizeOf(IEnumerable<KeyValue> keys) => keys.Sum(each => (long)each.Key.Length + each.Value.Length);

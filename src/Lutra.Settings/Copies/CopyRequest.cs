@@ -1,4 +1,5 @@
 using System.Text;
+using Lutra.Settings.Review;
 
 namespace Lutra.Settings.Copies;
 
@@ -10,6 +11,8 @@ internal sealed record CopyRequest(ReadOnlyMemory<byte> From, ReadOnlyMemory<byt
 
     /// <summary>Whether the keys that the destination has stay as they are.</summary>
     public bool OnlyMissing { get; init; }
+
+    public FaultFinder? FindYamlFault { get; init; }
 
     public KeyRange Source => IsPrefix ? KeyRange.Prefix(From) : KeyRange.Single(From);
 

@@ -8,6 +8,9 @@ internal static class ExportFormats
     private static readonly string[] EntryNames =
         ["key", "key_base64", "value", "value_base64", "ttl", "lease", "revision", "create_revision", "mod_revision", "version"];
 
+    // Documents that the console exported have only strings.
+    private const string BooleanMore = "more: true or false";
+
     /// <param name="start">The beginning of a file, as UTF-8 without a byte order mark.</param>
     public static bool IsExport(ReadOnlySpan<byte> start)
     {
@@ -21,7 +24,7 @@ internal static class ExportFormats
     /// <inheritdoc cref="IsExport" path="/param"/>
     public static bool IsResponse(ReadOnlySpan<byte> start) => NamesOf(start) is { } names
         && (names.IsSupersetOf(["header", "header/cluster_id"]) || names.IsSupersetOf(["header", "header/revision", "kvs"])
-            || names.IsSupersetOf(["revision", "count", "more", "keys"]));
+            || names.IsSupersetOf(["revision", "count", BooleanMore, "keys"]));
 
     /// <returns>The names at the top level and in its header; null if the text is a list or several objects.</returns>
     private static HashSet<string>? NamesOf(ReadOnlySpan<byte> start)
@@ -39,6 +42,9 @@ internal static class ExportFormats
                         return null;
                     case (JsonTokenType.PropertyName, 1):
                         names.Add(section = reader.GetString()!);
+                        break;
+                    case (JsonTokenType.True or JsonTokenType.False, 1) when section == "more":
+                        names.Add(BooleanMore);
                         break;
                     case (JsonTokenType.PropertyName, 2) when section == "header":
                         names.Add($"header/{reader.GetString()}");

@@ -8,22 +8,32 @@ namespace Lutra.Settings.Copies;
 /// <summary>A key of a file.</summary>
 /// <param name="Line">Where its object begins.</param>
 /// <param name="TtlSeconds">0 if it does not expire; null if the file does not say.</param>
-/// <param name="Lease">The lease that it had in its store, or 0; null if the file does not say.</param>
-internal sealed record ImportLine(PutOperation Put, long Line, long? TtlSeconds, long? Lease);
+/// <param name="Lease">The lease that it had in its store, or 0.</param>
+/// <param name="IsLock">Its store has marked it as a lock or a semaphore.</param>
+internal sealed record ImportLine(PutOperation Put, long Line, long? TtlSeconds, long Lease, bool IsLock);
 
 /// <summary>A JSON object with a key and a value, while it is read.</summary>
 /// <param name="line">Where the object begins.</param>
 /// <param name="isEtcd">It is in the list of an etcd response, so keys and values are base64.</param>
 internal sealed class ImportEntry(long line, bool isEtcd)
 {
+    // LockFlagValue and SemaphoreFlagValue of Consul's API.
+    private const ulong ConsulLock = 3304740253564472344;
+    private const ulong ConsulSemaphore = 16210313421097356768;
+
+    // etcd's limit, which is also ours.
+    private const long TtlSecondsMax = 9_000_000_000;
+
     private readonly bool isInEtcdList = isEtcd;
     private byte[]? key;
     private byte[]? value;
     private long? ttlSeconds;
-    private long? lease;
+    private long lease;
     private bool hasBase64Key;
     private bool hasBase64Value;
     private bool hasFlags;
+    private bool isLock;
+    private bool hasOwnProperties;
     private bool hasHeader;
     private bool hasOtherProperties;
 
@@ -41,6 +51,8 @@ internal sealed class ImportEntry(long line, bool isEtcd)
     /// <summary>Only etcd writes this property. Its keys and values are base64, and an empty value is omitted.</summary>
     public bool IsEtcd { get; private set; } = isEtcd;
 
+    public bool HasKey => key is not null;
+
     public bool HasValue => value is not null;
 
     /// <summary>The format that its properties suggest. Null if its list or "value_base64" leaves no doubt.</summary>
@@ -49,6 +61,12 @@ internal sealed class ImportEntry(long line, bool isEtcd)
         : IsEtcd ? "JSON of etcd, with \"mod_revision\" and base64"
         : IsConsul ? "an export of Consul, with a number as \"flags\" and base64"
         : "plain text";
+
+    /// <summary>Whether it may be an edited entry of Consul, although its value is read as text.</summary>
+    /// <param name="isInArray">Consul's file is an array.</param>
+    public bool MayBeConsul(bool isInArray) =>
+        (isInArray || hasFlags) && !(IsEtcd || IsConsul || hasBase64Key || hasBase64Value || hasOwnProperties)
+        && System.Buffers.Text.Base64.IsValid(value);
 
     // "consul kv export" writes keys as text and values as base64.
     private bool IsConsul => hasFlags && !hasOtherProperties;
@@ -71,17 +89,17 @@ internal sealed class ImportEntry(long line, bool isEtcd)
                 IsEtcd = true;
                 break;
             case "ttl":
-                ttlSeconds = Number(ref reader) is >= 0 and var seconds ? seconds : throw new FormatException("its \"ttl\" is negative");
-                hasOtherProperties = true;
+                ttlSeconds = ttlSeconds is null ? Number(ref reader) : throw new FormatException("it has two times to live");
+                if (ttlSeconds is < 0 or > TtlSecondsMax)
+                    throw new FormatException($"its \"ttl\" is not between 0 and {TtlSecondsMax}");
+                hasOtherProperties = hasOwnProperties = true;
                 break;
             case "lease":
                 lease = Number(ref reader);
                 hasOtherProperties = true;
                 break;
-            case "create_revision":
-                // Responses name every lease.
-                lease ??= 0;
-                hasOtherProperties = true;
+            case "revision" or "create_revision":
+                hasOtherProperties = hasOwnProperties = true;
                 break;
             case "header":
                 hasHeader = true;
@@ -91,6 +109,7 @@ internal sealed class ImportEntry(long line, bool isEtcd)
                 break;
             case "flags" when reader.TokenType == JsonTokenType.Number:
                 hasFlags = true;
+                isLock = reader.TryGetUInt64(out var flags) && flags is ConsulLock or ConsulSemaphore;
                 break;
             case "namespace" or "partition":
                 // Consul Enterprise adds these.
@@ -113,7 +132,9 @@ internal sealed class ImportEntry(long line, bool isEtcd)
         var put = new PutOperation(
             hasBase64Key || IsEtcd ? FromBase64(key, "key") : key,
             hasBase64Value || IsEtcd || IsConsul ? FromBase64(value ?? [], "value") : value);
-        return new ImportLine(put, line, ttlSeconds, IsEtcd || IsConsul ? lease ?? 0 : lease);
+        return put.Key.Length <= LutraLimits.KeySizeBytesMax
+            ? new ImportLine(put, line, ttlSeconds, lease, isLock)
+            : throw new FormatException($"its key has more than {LutraLimits.KeySizeBytesMax} bytes");
     }
 
     // etcd's gateway writes numbers as strings.

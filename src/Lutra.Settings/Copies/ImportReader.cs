@@ -45,6 +45,10 @@ internal sealed class ImportReader(Stream input, long line = 1)
     private bool hasKeys;
     private bool hasValues;
 
+    // While no entry has ruled out that the file is Consul's, it has two readings, unless all values are empty.
+    private bool mayBeConsul = true;
+    private long? ambiguousLine;
+
     /// <summary>The input has a list, in whose middle reading cannot start.</summary>
     public bool HasList { get; private set; }
 
@@ -79,6 +83,14 @@ internal sealed class ImportReader(Stream input, long line = 1)
 
         if (partialLine is { } partial)
             throw new ImportException(partial, "it is a partial result (\"more\":true), so keys are missing. Export it without a limit");
+        if (mayBeConsul && ambiguousLine is { } ambiguous)
+        {
+            throw new ImportException(
+                ambiguous,
+                "its value could be text, or base64 as Consul writes it. For text, import the output of jq -c '.[] | {key, value}'; "
+                + "for base64, that of jq -c '.[] | {key, value_base64: .value}'. Omit '.[] |' unless the file is an array");
+        }
+
         return hasKeys && !hasValues
             ? throw new ImportException(firstLine, "no key has a value, as in a listing of keys only. Export them with their values")
             : null;
@@ -147,6 +159,8 @@ internal sealed class ImportReader(Stream input, long line = 1)
                 open.Pop();
                 return null;
             case JsonTokenType.EndObject:
+                if (entry is { IsList: true, HasKey: true })
+                    throw new FormatException("it has both a key and a list of keys");
                 var found = entry!.IsList ? null : ToLine(entry);
                 if (entry.IsList)
                     partialLine = entry.HasMore ? entry.Line : null;
@@ -168,7 +182,10 @@ internal sealed class ImportReader(Stream input, long line = 1)
     {
         if (entry.InferredFormat is { } name && (format ??= (name, entry.Line)) is var first && name != first.Name)
             throw new FormatException($"it is {name}, but line {first.Line} is {first.Name}; a file must have one format");
-        return entry.ToLine();
+        var found = entry.ToLine();
+        mayBeConsul = mayBeConsul && entry.MayBeConsul(isInArray: open.Count == 2);
+        ambiguousLine ??= found.Put.Value.IsEmpty ? null : entry.Line;
+        return found;
     }
 
     private async Task FillAsync(CancellationToken cancellationToken)

@@ -11,6 +11,23 @@ internal sealed record ImportedKey(byte[] Key, long Revision, byte[]? Value = nu
     public static ImportedKey Of(ImportLine line, long revision) =>
         new(line.Put.Key.ToArray(), revision, line.Put.Value.ToArray(), line.TtlSeconds ?? 0);
 
+    /// <summary>Lets the store check the permissions for a batch, in a request that writes nothing.</summary>
+    /// <exception cref="LutraException">The store would refuse the batch.</exception>
+    public static async Task CheckPermissionsAsync(ILutraClient store, IReadOnlyList<ImportedKey> keys, CancellationToken cancellationToken)
+    {
+        var never = new Compare(KeyRange.Single(keys[0].Key), CompareTarget.Version, CompareResult.Less);
+        await AtomicWrite.TryAsync(store, [never], [.. keys.Select(key => new PutOperation(key.Key, default))], cancellationToken);
+    }
+
+    /// <summary>Lets the store check the size of a put, in a request that writes nothing.</summary>
+    public static async Task CheckSizeAsync(ILutraClient store, PutOperation put, CancellationToken cancellationToken)
+    {
+        // A transaction is a little larger than its put.
+        const int FrameBytes = 32;
+        var shortened = put with { Value = put.Value[Math.Min(FrameBytes, put.Value.Length)..] };
+        await store.TransactAsync(new TransactionOperation([], [], [shortened]), default, cancellationToken);
+    }
+
     /// <summary>Writes a batch as one revision. Each expiring key gets a lease of its own, which its owner may renew or revoke.</summary>
     /// <returns>Null, with nothing written, if one of the keys has changed.</returns>
     public static async Task<Revision?> TryWriteAsync(

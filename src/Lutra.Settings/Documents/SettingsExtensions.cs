@@ -10,7 +10,7 @@ public static class SettingsExtensions
 
     /// <summary>Reads the settings under a prefix at one revision, as JSON in which every value is a string.</summary>
     /// <param name="prefix">Such as <c>shop/</c>. A missing slash is added.</param>
-    /// <exception cref="LutraException">The prefix is too large for a document, a key or value is not text, or the read failed.</exception>
+    /// <exception cref="LutraException">The prefix is too large for a document, or the read failed.</exception>
     public static async ValueTask<string> ReadSettingsAsync(
         this ILutraClient client, string prefix, CancellationToken cancellationToken = default)
     {
@@ -27,7 +27,8 @@ public static class SettingsExtensions
     /// </exception>
     public static async ValueTask<SettingsPreview> PreviewSettingsAsync(
         this ILutraClient client, string prefix, string json, bool prune = false, CancellationToken cancellationToken = default) =>
-        await SettingsPreview.CreateAsync(client, prefix, Parse(json), prune, cancellationToken).ConfigureAwait(false);
+        await SettingsPreview.CreateAsync(client, prefix, Parse(json), prune, findYamlFault: null, cancellationToken)
+            .ConfigureAwait(false);
 
     /// <summary>Makes a prefix match a JSON document, in one revision. If it matches already, nothing is written.</summary>
     /// <returns>A revision at which the prefix matches the document.</returns>
@@ -49,7 +50,8 @@ public static class SettingsExtensions
         var document = Parse(json);
         for (var attempt = 0; attempt < AttemptsMax; attempt++)
         {
-            var preview = await SettingsPreview.CreateAsync(client, prefix, document, prune, cancellationToken).ConfigureAwait(false);
+            var preview = await SettingsPreview.CreateAsync(client, prefix, document, prune, findYamlFault: null, cancellationToken)
+                .ConfigureAwait(false);
             if (await preview.TryApplyAsync(allow, cancellationToken).ConfigureAwait(false) is { } revision)
                 return revision;
         }

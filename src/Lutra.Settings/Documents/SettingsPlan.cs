@@ -1,4 +1,5 @@
 using System.Text;
+using Lutra.Abstractions.Keys;
 using Lutra.Recipes.Transactions;
 using Lutra.Settings.Review;
 
@@ -10,33 +11,40 @@ internal sealed class SettingsPlan
     private const int AttemptsMax = 10;
 
     private readonly StoredSettings stored;
+    private readonly SettingsDocument document;
+    private readonly FaultFinder? findYamlFault;
     private readonly SortedSet<ReadOnlyMemory<byte>> named = new(StoredSettings.KeyOrder);
+    private readonly SortedSet<ReadOnlyMemory<byte>> changed;
     private readonly List<KeyDifference> changes = [];
     private readonly List<KeyValue> kept = [];
     private readonly List<KeyValue> unchanged = [];
     private readonly List<ReviewedKey> written = [];
 
     /// <param name="prunes">Also delete the keys that the document lacks, unless they have a lease.</param>
+    /// <param name="hasWholeLists">A list also loses its surplus elements that have a lease.</param>
     /// <exception cref="LutraException">The document sets a name twice, or pruning looks like an accident.</exception>
-    public SettingsPlan(StoredSettings stored, SettingsDocument document, bool prunes)
+    public SettingsPlan(
+        StoredSettings stored, SettingsDocument document, bool prunes, FaultFinder? findYamlFault = null, bool hasWholeLists = false)
     {
         if (prunes && document.Settings.Count == 0)
             throw new LutraException(LutraError.InvalidArgument, "The document has no settings, so pruning would delete the whole prefix.");
         if (prunes && stored.Prefix.Length == 0)
             throw new LutraException(LutraError.InvalidArgument, "The prefix is empty, so pruning would delete the rest of the store.");
-        this.stored = stored;
-        var names = PlanPuts(document);
+        (this.stored, this.document, this.findYamlFault) = (stored, document, findYamlFault);
+        var names = PlanPuts();
         foreach (var other in stored.Keys.Where(each => !named.Contains(each.Key)))
         {
             // Another spelling of a name, or a leftover of an array, would change what readers make of the document's own settings.
             var path = stored.PathOf(other);
-            if (other.Lease == 0 && (prunes || names.ContainsKey(SettingNames.Configuration(path)) || document.IsInArray(path)))
+            var isReplaced = prunes || names.ContainsKey(SettingNames.Configuration(path));
+            if (document.IsInArray(path) ? other.Lease == 0 || hasWholeLists : other.Lease == 0 && isReplaced)
                 changes.Add(new KeyDifference(other, null));
             else
                 kept.Add(other);
         }
 
         changes.Sort(static (left, right) => StoredSettings.KeyOrder.Compare(left.Key, right.Key));
+        changed = new(changes.Select(static each => each.Key), StoredSettings.KeyOrder);
         if (changes.Count > LutraLimits.AtomicWriteKeysMax)
             throw new LutraException(LutraError.TooLarge, $"This would change {changes.Count} keys; the limit is {LutraLimits.AtomicWriteKeysMax}.");
     }
@@ -54,8 +62,8 @@ internal sealed class SettingsPlan
     public int Unchanged => unchanged.Count;
 
     /// <summary>Whoever writes the plan must first require that this has found no mistake.</summary>
-    public ChangeReview Review =>
-        field ??= new ChangeReview(ChangeSource.Author).Add(ReviewedChange.Of(changes, unchanged, kept) with { Written = written });
+    public ChangeReview Review => field ??= new ChangeReview(ChangeSource.Document, findYamlFault)
+        .Add(ReviewedChange.Of(changes, unchanged, kept) with { Written = written });
 
     /// <summary>Writes the changes as one revision.</summary>
     /// <returns>The prefix after it; null, with nothing written, if a key was changed, created or deleted since it was read.</returns>
@@ -66,7 +74,8 @@ internal sealed class SettingsPlan
         {
             if (await TryWriteAsync(store, now, default, cancellationToken).ConfigureAwait(false) is { } after)
                 return after;
-            now = await StoredSettings.ReadAsync(store, stored.Prefix, default, default, cancellationToken).ConfigureAwait(false);
+            now = await StoredSettings.ReadAsync(store, stored.Prefix, default, default, cancellationToken, document)
+                .ConfigureAwait(false);
         }
 
         return null;
@@ -97,19 +106,19 @@ internal sealed class SettingsPlan
         ? new PutOperation(after.Key, after.Value, IgnoreLease: after.Lease != 0)
         : new DeleteOperation(KeyRange.Single(change.Key));
 
-    // Locks and registrations under the prefix may come and go while somebody reads the preview.
-    private IEnumerable<KeyValue> Guarded(StoredSettings state) => state.AllKeys.Where(each => each.Lease == 0 || named.Contains(each.Key));
+    // Registrations under the prefix may come and go while somebody reads the preview.
+    private IEnumerable<KeyValue> Guarded(StoredSettings state) =>
+        state.AllKeys.Where(each => each.Lease == 0 || named.Contains(each.Key) || changed.Contains(each.Key));
 
     private StoredSettings After(StoredSettings before, Revision revision)
     {
-        var changed = new SortedSet<ReadOnlyMemory<byte>>(changes.Select(static each => each.Key), StoredSettings.KeyOrder);
         var written = changes.Where(static each => each.After is not null)
             .Select(each => each.After! with { CreateRevision = each.Before?.CreateRevision ?? revision, ModRevision = revision });
         return new StoredSettings(before.Prefix, revision, before.AllKeys.Where(each => !changed.Contains(each.Key)).Concat(written));
     }
 
     /// <returns>The document's names in .NET's configuration.</returns>
-    private Dictionary<string, (long Line, bool IsNew)> PlanPuts(SettingsDocument document)
+    private Dictionary<string, (long Line, bool IsNew)> PlanPuts()
     {
         // A variable does not tell how its key is spelled: a_b also stands for a stored a-b.
         var existing = stored.AllKeys.ToLookup(each => Identity(stored.PathOf(each)), StringComparer.Ordinal);
@@ -148,6 +157,12 @@ internal sealed class SettingsPlan
         {
             unchanged.Add(before);
             return;
+        }
+
+        if (!KeyKinds.IsText(key.Span) || !KeyKinds.IsText(value))
+        {
+            throw SettingsDocument.Fault(
+                setting.Line, $"{SettingNames.Quote(setting.Path)} has a byte below 9, so its readers would skip it as binary data.");
         }
 
         var after = new KeyValue(key, value, default, default, version, before?.Lease ?? 0);

@@ -43,16 +43,19 @@ public sealed class SettingsPreview
     /// <inheritdoc cref="TryApplyAsync(CancellationToken)"/>
     public async ValueTask<Revision?> TryApplyAsync(SettingsMistakes allow, CancellationToken cancellationToken = default)
     {
-        Review.Require(allow, static kinds => $"pass allow: {string.Join(" | ", $"{kinds}".Split(", ").Select(NameInCode))}");
+        Review.Require(
+            allow, static kinds => $"pass allow: {string.Join(" | ", $"{kinds}".Split(", ").Select(NameInCode))}",
+            pruning: "pass prune: true");
         return (await plan.WriteAsync(client, cancellationToken).ConfigureAwait(false))?.Revision;
 
         static string NameInCode(string kind) => $"{nameof(SettingsMistakes)}.{kind}";
     }
 
     internal static async Task<SettingsPreview> CreateAsync(
-        ILutraClient client, string prefix, SettingsDocument document, bool prunes, CancellationToken cancellationToken)
+        ILutraClient client, string prefix, SettingsDocument document, bool prunes, FaultFinder? findYamlFault,
+        CancellationToken cancellationToken)
     {
-        var stored = await StoredSettings.ReadAsync(client, prefix, default, default, cancellationToken).ConfigureAwait(false);
-        return new SettingsPreview(client, stored, new SettingsPlan(stored, document, prunes));
+        var stored = await StoredSettings.ReadAsync(client, prefix, default, default, cancellationToken, document).ConfigureAwait(false);
+        return new SettingsPreview(client, stored, new SettingsPlan(stored, document, prunes, findYamlFault));
     }
 }

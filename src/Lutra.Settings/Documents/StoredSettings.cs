@@ -18,8 +18,8 @@ internal sealed class StoredSettings
     public StoredSettings(string prefix, Revision revision, IEnumerable<KeyValue> keys)
     {
         (Prefix, Range, Revision) = (KeyFolder.Of(prefix), RangeOf(prefix), revision);
-        AllKeys = [.. keys.Where(static each => !ServiceKeys.Contains(each)).OrderBy(static each => each.Key, KeyOrder)];
-        Keys = [.. AllKeys.Where(IsSetting)];
+        AllKeys = [.. keys.OrderBy(static each => each.Key, KeyOrder)];
+        Keys = [.. AllKeys.Where(static each => IsSetting(each))];
     }
 
     public string Prefix { get; }
@@ -31,23 +31,39 @@ internal sealed class StoredSettings
     /// <summary>The keys that are settings. See <see cref="IsSetting"/>.</summary>
     public ImmutableArray<KeyValue> Keys { get; }
 
-    /// <summary>Includes locks and cooldowns. A writer needs them, so that it never detaches one from its lease.</summary>
+    /// <summary>Includes the other keys that a document names. Its writer must show what it replaces, and keep their leases.</summary>
     public ImmutableArray<KeyValue> AllKeys { get; }
+
+    /// <summary>The keys under the prefix that were left out because they are binary data without a lease.</summary>
+    public KeyNames Binary { get; private init; } = new();
 
     /// <summary>Identifies this state of the settings: a put raises their newest revision, and a deletion lowers their count.</summary>
     public string Tag => $"{Keys.Select(static each => each.ModRevision.Value).DefaultIfEmpty().Max()}-{Keys.Length}";
 
     /// <param name="at">None: the current revision.</param>
+    /// <param name="document">The one that will be planned against the result.</param>
     public static async Task<StoredSettings> ReadAsync(
-        ILutraClient store, string prefix, ReadOptions options, Revision at, CancellationToken cancellationToken)
+        ILutraClient store, string prefix, ReadOptions options, Revision at, CancellationToken cancellationToken,
+        SettingsDocument? document = null)
     {
-        var (found, sizeBytes) = (new List<KeyValue>(), 0L);
+        var (found, sizeBytes, binary, machines) = (new List<KeyValue>(), 0L, new KeyNames(), new HashSet<string>(StringComparer.Ordinal));
+        var named = (document?.Settings ?? []).Select(each => KeyFolder.Of(prefix) + each.Path).ToHashSet(StringComparer.Ordinal);
         var pages = new RangePager(store, options).PagesAsync(new RangeOperation(RangeOf(prefix), Revision: at), cancellationToken);
         await foreach (var page in pages.ConfigureAwait(false))
         {
-            KeyValue[] keys = [.. page.KeyValues.Where(static each => !ServiceKeys.Contains(each))];
-            found.AddRange(keys);
-            sizeBytes += keys.Sum(static each => (long)each.Key.Length + each.Value.Length);
+            foreach (var key in page.KeyValues)
+            {
+                if (IsSetting(key, machines) || named.Contains(key.KeyText()))
+                {
+                    found.Add(key);
+                    sizeBytes += key.Key.Length + key.Value.Length;
+                }
+                else if (key.Lease == 0 && KeyKinds.Of(key, machines) == KeyKind.Binary)
+                {
+                    binary.Add(key.Key.Span);
+                }
+            }
+
             at = page.Revision;
             if (found.Count > KeysMax || sizeBytes > SettingsDocument.SizeBytesMax)
             {
@@ -58,34 +74,27 @@ internal sealed class StoredSettings
             }
         }
 
-        return new StoredSettings(prefix, at, found);
+        return new StoredSettings(prefix, at, found) { Binary = binary };
     }
 
-    /// <summary>
-    /// False for the entries of locks and elections, for cooldowns, for <see cref="ServiceKeys"/>, and for the empty keys with which
-    /// Consul marks folders. Other leased keys, such as service registrations, are settings.
-    /// </summary>
-    public static bool IsSetting(KeyValue candidate)
-    {
-        var key = candidate.Key.Span;
-        var name = key[(key.LastIndexOf((byte)'/') + 1)..];
-        var isFolderMarker = name.IsEmpty && candidate.Value.IsEmpty;
-        return !isFolderMarker && !KeyClassifier.IsOfLock(candidate) && !ServiceKeys.Contains(candidate);
-    }
+    /// <summary>Text, with or without a lease, except the empty keys with which Consul marks folders.</summary>
+    /// <inheritdoc cref="KeyKinds.Of" path="/param"/>
+    public static bool IsSetting(KeyValue candidate, ISet<string>? machines = null) =>
+        KeyKinds.Of(candidate, machines) == KeyKind.Text && !(candidate.Key.Span.EndsWith("/"u8) && candidate.Value.IsEmpty);
 
-    /// <exception cref="LutraException">An environment variable cannot have the value of this key.</exception>
+    /// <exception cref="LutraException">An environment variable cannot have this decrypted value.</exception>
     public static string VariableValueOf(KeyValue key) => key.Value.Span.Contains((byte)0)
         ? throw Unfit(key, "has a NUL in its value, so it cannot be an environment variable.")
-        : TextOf(key);
+        : Utf8.IsValid(key.Value.Span) ? key.Text() : throw Unfit(key, "has a value that is not UTF-8 text, so it cannot be a setting.");
 
     public string PathOf(KeyValue key) => Encoding.UTF8.GetString(key.Key.Span[Range.From.Length..]);
 
-    /// <exception cref="LutraException">A key or value is not text, or a key has too many levels.</exception>
-    public SettingsNode.Mapping ToTree() => new(MembersOf(Keys.Select(key => new Leaf(NamesOf(key), TextOf(key))), depth: 0));
+    /// <exception cref="LutraException">A key has too many levels.</exception>
+    public SettingsNode.Mapping ToTree() => new(MembersOf(Keys.Select(key => new Leaf(NamesOf(key), key.Text())), depth: 0));
 
     /// <exception cref="LutraException">A key cannot be a variable, or two keys would be the same one.</exception>
     public SortedDictionary<string, string> ToVariables() =>
-        new(ByVariable().ToDictionary(static each => each.Key, static each => VariableValueOf(each.Value)), StringComparer.Ordinal);
+        new(ByVariable().ToDictionary(static each => each.Key, static each => each.Value.Text()), StringComparer.Ordinal);
 
     /// <summary>The keys by the names of their environment variables.</summary>
     /// <exception cref="LutraException">A key has no name, or two keys would be the same variable.</exception>
@@ -108,10 +117,6 @@ internal sealed class StoredSettings
 
     private static LutraException Unfit(KeyValue key, string reason) =>
         new(LutraError.InvalidArgument, $"The key {SettingNames.Quote(key.KeyText())} {reason}");
-
-    private static string TextOf(KeyValue key) => Utf8.IsValid(key.Key.Span) && Utf8.IsValid(key.Value.Span)
-        ? Encoding.UTF8.GetString(key.Value.Span)
-        : throw Unfit(key, "or its value is not UTF-8 text, so it cannot be a setting.");
 
     private static List<(string Name, SettingsNode Value)> MembersOf(IEnumerable<Leaf> leaves, int depth) =>
     [

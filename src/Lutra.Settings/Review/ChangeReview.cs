@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Lutra.Settings.Documents;
 
 namespace Lutra.Settings.Review;
@@ -10,11 +9,11 @@ internal sealed record Mistake(SettingsMistakes Kind, string Text);
 /// Finds the mistakes in a change of settings that show without a private key. Each stops the write, so a finding must be exact: what
 /// people often intend is no mistake.
 /// </summary>
-internal sealed partial class ChangeReview(ChangeSource source)
+/// <param name="findYamlFault">Null in a program that has no YAML library.</param>
+internal sealed class ChangeReview(ChangeSource source, FaultFinder? findYamlFault)
 {
     // Of each kind, so that many of one cannot hide a plain password.
     private const int ListedMax = 20;
-    private const int NestedListsMax = 8;
     private const string ForOtherKey = "is encrypted for a key that no stored secret uses, so its readers may not start.";
 
     private readonly List<Mistake> listed = [];
@@ -30,43 +29,69 @@ internal sealed partial class ChangeReview(ChangeSource source)
         where count.Value > ListedMax
         select new Mistake(count.Key, $"{count.Value - ListedMax} more keys have the mistake {MistakeNames.Of(count.Key)}."));
 
+    private bool IsAuthored => source is ChangeSource.Document or ChangeSource.Edit;
+
+    /// <summary>Reviews the edit of one key. Only a secret is compared with the keys beside it.</summary>
+    public static async Task<ChangeReview> OfEditAsync(
+        ILutraClient store, KeyDifference edit, FaultFinder? findYamlFault, CancellationToken cancellationToken)
+    {
+        var change = ReviewedChange.Of([edit], [], []);
+        var (name, secret, _) = change.Written[0];
+        var beside = secret is null
+            ? []
+            : await StoredNeighbours.ReadAsync(store, StoredNeighbours.FolderOf(name), withSecrets: true, default, cancellationToken)
+                .ConfigureAwait(false);
+        return new ChangeReview(ChangeSource.Edit, findYamlFault).Add(change, beside.Where(key => key.Name != name));
+    }
+
     /// <summary>Whether programs expect this name in upper and in lower case, as they do http_proxy.</summary>
     public static bool HasTwoSpellings(string name) => name.EndsWith("_proxy", StringComparison.OrdinalIgnoreCase);
 
     /// <param name="allowing">Says how the user allows kinds of mistakes, such as "add --allow plain-text".</param>
+    /// <param name="pruning">Says how the user of a document prunes.</param>
     /// <exception cref="LutraException">The change has a mistake that is not allowed.</exception>
-    public void Require(SettingsMistakes allowed, Func<SettingsMistakes, string> allowing)
+    public void Require(SettingsMistakes allowed, Func<SettingsMistakes, string> allowing, string pruning = "add --prune")
     {
         var refused = Found & ~allowed;
         if (refused == SettingsMistakes.None)
             return;
         var lines = Mistakes.Where(mistake => refused.HasFlag(mistake.Kind)).Select(static mistake => mistake.Text);
-        throw new LutraException(
-            LutraError.InvalidArgument, string.Join('\n', lines.Append($"Nothing was written. If this is intended, {allowing(refused)}")));
+
+        // Allowing both spellings would stop their readers.
+        var renaming = refused.HasFlag(SettingsMistakes.OtherSpelling)
+            ? $" To rename a setting, delete its old key first, or {pruning}, which deletes all settings that the file lacks."
+            : "";
+        var others = refused & ~SettingsMistakes.OtherSpelling;
+        var intending = others == SettingsMistakes.None ? "" : $" If this is intended, {allowing(others)}";
+        throw new LutraException(LutraError.InvalidArgument, string.Join('\n', lines.Append($"Nothing was written.{renaming}{intending}")));
     }
 
     /// <param name="beside">Stored keys outside the destination that belong to the same settings.</param>
     public ChangeReview Add(ReviewedChange change, IEnumerable<ReviewedKey>? beside = null)
     {
-        var withNeighbours = change with { Kept = [.. change.Kept, .. beside ?? []] };
-        CheckSecrets(withNeighbours);
-        CheckSpellings(withNeighbours);
-        if (source != ChangeSource.Author && change.Replaced.Count > 0)
-            CheckLists(change);
+        CheckSecrets(change with { Kept = [.. change.Kept, .. beside ?? []] });
+        foreach (var each in change.Changes.Where(each => IsAuthored || each.Before is not null))
+        {
+            if (ValueSyntax.FaultOf(each, findYamlFault) is { } fault)
+                Add(SettingsMistakes.Syntax, new ReviewedKey(each.After!.KeyText()), fault);
+        }
+
+        if (source == ChangeSource.Document)
+            CheckSpellings(change);
         return this;
     }
 
-    public void Add(SettingsMistakes kind, string text)
+    /// <summary>For an import, which takes whatever a store can hold as a new key, and so reviews only what it replaces.</summary>
+    /// <param name="line">Of the file; 0 if it is not known.</param>
+    public void AddReplacement(KeyValue stored, ReadOnlyMemory<byte> value, long line = 0)
     {
-        Found |= kind;
-        counts[kind] = counts.GetValueOrDefault(kind) + 1;
-        if (counts[kind] <= ListedMax)
-            listed.Add(new Mistake(kind, text));
+        var change = ReviewedChange.Of([new KeyDifference(stored, stored with { Value = value })], [], []);
+        Add(change with { Written = [change.Written[0] with { Line = line }] });
     }
 
     private void CheckSecrets(ReviewedChange change)
     {
-        var (written, replaced, unchanged, kept) = change;
+        var (_, written, replaced, unchanged, kept) = change;
 
         // A setting also replaces the other spellings of its name, unless the change sets those too.
         var names = written.Select(static key => key.Name).ToHashSet(StringComparer.Ordinal);
@@ -75,22 +100,17 @@ internal sealed partial class ChangeReview(ChangeSource source)
             .FirstOrDefault(old => old.Name == key.Name || !names.Contains(old.Name)))).ToList();
 
         // A rotation only replaces secrets, and leaves none of the change's with the old key. Another environment's file changes more.
-        var mayRotate = source == ChangeSource.Author && replaced.Count == written.Count
+        var mayRotate = IsAuthored && replaced.Count == written.Count
             && pairs.TrueForAll(static pair => pair is { Key.Secret: not null, Old: not null });
         var (usual, remaining) = (KeyIdsOf([.. replaced, .. unchanged, .. kept]), KeyIdsOf([.. written, .. unchanged]));
         var rotated = pairs.Where(pair => mayRotate && KeyIdOf(pair.Old) is { } id && !remaining.Contains(id));
         var accepted = usual.Union(KeyIdsOf(rotated.Select(static pair => pair.Key))).ToHashSet(StringComparer.Ordinal);
         RotatesTo = accepted.Except(usual).FirstOrDefault();
-        Predicate<ReviewedKey> hasReaders = source switch
-        {
-            ChangeSource.Import => JoinsStoredSecrets(change),
-            ChangeSource.CopyOfMissing => _ => kept.Count > 0,
-            _ => _ => usual.Count > 0,
-        };
+        var hasReaders = usual.Count > 0 || (source == ChangeSource.CopyOfMissing && kept.Count > 0);
         var remedy = source switch
         {
             ChangeSource.CopyOfMissing => "Put a value there that is encrypted for their key, and copy again.",
-            ChangeSource.Author => "Encrypt it for their key, or rotate the key in a change of its own.",
+            _ when IsAuthored => "Encrypt it for their key, or rotate the key in a change of its own.",
             _ => "Encrypt it for their key.",
         };
         foreach (var (key, old) in pairs.Where(static pair => (pair.Key.Secret ?? pair.Old?.Secret) is not null))
@@ -98,60 +118,31 @@ internal sealed partial class ChangeReview(ChangeSource source)
             var id = KeyIdOf(key);
             if (key.Secret is null)
                 Add(SettingsMistakes.PlainText, key, "is encrypted in the store, but its new value is plain text. Encrypt it first.");
-            else if (id is null && (source != ChangeSource.Import || replaced.Count + kept.Count > 0))
+            else if (id is null)
                 Add(SettingsMistakes.MalformedSecret, key, "is a malformed secret, which no program can decrypt.");
-            else if (id is not null && !accepted.Contains(id) && (hasReaders(key) || KeyIdOf(old) is not null))
+            else if (!accepted.Contains(id) && hasReaders)
                 Add(SettingsMistakes.OtherKey, key, $"{ForOtherKey} {remedy}");
         }
-    }
-
-    /// <summary>
-    /// Tells whether a key's application has a secret that stays. The application is the outermost folder that has a value of its own,
-    /// because one with only folders, such as <c>apps/</c>, may hold several.
-    /// </summary>
-    private static Predicate<ReviewedKey> JoinsStoredSecrets(ReviewedChange change)
-    {
-        var folders = change.Written.Concat(change.Unchanged).Concat(change.Kept)
-            .Select(static key => key.Name[..(key.Name.AsSpan().TrimEnd("/:").LastIndexOfAny('/', ':') + 1)])
-            .ToHashSet(StringComparer.Ordinal);
-        var withSecrets = change.Kept.Where(static key => KeyIdOf(key) is not null).Select(ApplicationOf).OfType<string>().ToHashSet();
-        return key => ApplicationOf(key) is { } application && withSecrets.Contains(application);
-
-        string? ApplicationOf(ReviewedKey key) => Enumerable.Range(1, key.Name.Length).Where(end => key.Name[end - 1] is '/' or ':')
-            .Take(SettingsNode.DepthMax).Select(end => key.Name[..end]).FirstOrDefault(folders.Contains);
     }
 
     private void CheckSpellings(ReviewedChange change)
     {
         var existing = change.Replaced.Select(static key => key.Name).ToHashSet(StringComparer.Ordinal);
         var spellings = BySpelling(change.Kept);
-
-        // An import may have data, whose ids can differ only in case.
-        var sameName = source == ChangeSource.Import ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
         foreach (var key in change.Written.Where(key => !existing.Contains(key.Name) && !HasTwoSpellings(key.Name)))
         {
-            if (spellings[SettingNames.Spelling(key.Name)].FirstOrDefault(other => !other.Name.Equals(key.Name, sameName)) is { } other)
+            if (spellings[SettingNames.Spelling(key.Name)].FirstOrDefault() is { } other)
                 Add(SettingsMistakes.OtherSpelling, key, $"is another spelling of {SettingNames.Quote(other.Name)}. Only one can apply.");
         }
     }
 
-    private void CheckLists(ReviewedChange change)
+    private void Add(SettingsMistakes kind, ReviewedKey key, string predicate)
     {
-        // Numbers that do not begin with 0 are ids, such as those of users.
-        var lists = change.Written.Concat(change.Unchanged)
-            .SelectMany(static key => ListsOf(key.Name).Where(list => key.Name.AsSpan(list.Length) is ['0'] or ['0', '/' or ':', ..]))
-            .ToHashSet(StringComparer.Ordinal);
-        foreach (var remains in change.Kept.GroupBy(key => ListsOf(key.Name).FirstOrDefault(lists.Contains), StringComparer.Ordinal))
-        {
-            if (remains.Key is not { } list)
-                continue;
-            var old = SettingNames.QuoteFirst([.. remains.Select(static key => key.Name)]);
-            Add(SettingsMistakes.MixedList, $"The list {SettingNames.Quote(list[..^1])} keeps old elements beside the new ones: {old}.");
-        }
+        Found |= kind;
+        counts[kind] = counts.GetValueOrDefault(kind) + 1;
+        if (counts[kind] <= ListedMax)
+            listed.Add(new Mistake(kind, $"{(key.Line > 0 ? $"Line {key.Line}: " : "")}{SettingNames.Quote(key.Name)} {predicate}"));
     }
-
-    private void Add(SettingsMistakes kind, ReviewedKey key, string predicate) =>
-        Add(kind, $"{(key.Line > 0 ? $"Line {key.Line}: " : "")}{SettingNames.Quote(key.Name)} {predicate}");
 
     private static ILookup<string, ReviewedKey> BySpelling(IEnumerable<ReviewedKey> keys) =>
         keys.ToLookup(static key => SettingNames.Spelling(key.Name), StringComparer.OrdinalIgnoreCase);
@@ -159,11 +150,4 @@ internal sealed partial class ChangeReview(ChangeSource source)
     private static string? KeyIdOf(ReviewedKey? key) => key?.Secret is { } secret ? SecretForm.KeyIdOf(secret) : null;
 
     private static HashSet<string> KeyIdsOf(IEnumerable<ReviewedKey> keys) => [.. keys.Select(KeyIdOf).OfType<string>()];
-
-    /// <summary>The prefixes that a number follows in this name, outermost first: <c>Hosts/</c> for <c>Hosts/2/Port</c>.</summary>
-    private static IEnumerable<string> ListsOf(string name) =>
-        Number().Matches(name).Take(NestedListsMax).Select(number => name[..number.Index]);
-
-    [GeneratedRegex(@"(?<=[/:])[0-9]+(?=[/:]|\z)")]
-    private static partial Regex Number();
 }

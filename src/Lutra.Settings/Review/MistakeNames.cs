@@ -6,7 +6,7 @@ namespace Lutra.Settings.Review;
 /// <summary>The names by which users allow kinds of mistakes, such as <c>plain-text</c>.</summary>
 internal static class MistakeNames
 {
-    public static IEnumerable<string> All => Kinds.Select(Of);
+    public static IEnumerable<string> All => Kinds.Where(static kind => kind != SettingsMistakes.MixedList).Select(Of);
 
     private static SettingsMistakes[] Kinds => Enum.GetValues<SettingsMistakes>()[1..];
 

@@ -16,12 +16,12 @@ public enum SettingsMistakes
     /// <summary>A secret is encrypted for a key that the stored secrets do not use, and the change is not a rotation.</summary>
     OtherKey = 4,
 
-    /// <summary>A new key is the same variable as one that stays, as <c>log-level</c> and <c>log_level</c> are.</summary>
+    /// <summary>A new key of a document is the same variable as one that stays, as <c>log-level</c> and <c>log_level</c> are.</summary>
     OtherSpelling = 8,
 
-    /// <summary>A copy or an import overwrites values, but leaves old elements in one of its lists.</summary>
+    /// <summary>No review finds this. Allowing it has no effect.</summary>
     MixedList = 16,
 
-    /// <summary>An edit breaks the JSON or YAML within a value.</summary>
+    /// <summary>A change breaks the JSON or YAML within a value.</summary>
     Syntax = 32,
 }

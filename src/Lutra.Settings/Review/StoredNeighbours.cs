@@ -7,12 +7,11 @@ namespace Lutra.Settings.Review;
 /// <summary>Reads the stored settings with which a <see cref="ChangeReview"/> compares a change.</summary>
 internal static class StoredNeighbours
 {
-    /// <summary>The deepest folder that contains all these names, and the whole of their lists.</summary>
-    public static string FolderOf(IEnumerable<string> names)
+    /// <summary>The deepest folder that contains this name, and the whole of its lists.</summary>
+    public static string FolderOf(string name)
     {
-        var common = names.Aggregate((start, name) => start[..start.AsSpan().CommonPrefixLength(name)]);
-        var firstElement = common.Replace(':', '/').IndexOf("/0/", StringComparison.Ordinal);
-        return common[..((firstElement >= 0 ? firstElement : common.AsSpan().LastIndexOfAny('/', ':')) + 1)];
+        var firstElement = name.Replace(':', '/').IndexOf("/0/", StringComparison.Ordinal);
+        return name[..((firstElement >= 0 ? firstElement : name.AsSpan().LastIndexOfAny('/', ':')) + 1)];
     }
 
     /// <summary>The first keys of a folder, as many as settings can have; none if the user may not read it.</summary>

@@ -63,9 +63,9 @@ public sealed class DailyWorkTests : IAsyncLifetime
 
         await cluster.Client.PutAsync("staging/gateway", Yaml.Replace("limit40", "theirs", StringComparison.Ordinal) + "bird");
         await Expect(Page.Locator(".notice ins")).ToHaveTextAsync("theirs");
-        await console.ClickAsync("Save", "Save anyway");
+        await console.ClickAsync("Save");
         await Expect(Page.GetByText("Not saved, because")).ToBeVisibleAsync();
-        await console.ClickAsync("Overwrite theirs", "Save anyway", "Undo the save …");
+        await console.ClickAsync("Overwrite theirs", "Undo the save …");
         Assert.Equal(0, await Page.GetByText("Not saved, because").CountAsync());
         await Expect(Page.Locator("dialog ins").First).ToHaveTextAsync("theirs");
         Assert.Equal(Encoding.UTF8.GetBytes($"{Yaml}bird: ["), (await cluster.Client.GetAsync("staging/gateway"))!.Value.ToArray());

@@ -37,17 +37,6 @@ public sealed class EditingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_new_key_that_is_another_spelling_must_be_allowed()
-    {
-        await ClickAsync("New key");
-        await console.Field("Key").FillAsync("shop/URL");
-        await ClickAsync("Create");
-        await Expect(console.Page.GetByText("'shop/URL' is another spelling of 'shop/url'")).ToBeVisibleAsync();
-        await ClickAsync("Save anyway");
-        await Expect(console.Link("URL")).ToBeVisibleAsync();
-    }
-
-    [Fact]
     public async Task The_history_hides_locks_and_keeps_undo_in_view()
     {
         await cluster.Client.GrantLeaseAsync(600, lease: long.MaxValue);
@@ -104,7 +93,7 @@ public sealed class EditingTests : IAsyncLifetime
         await Document.UntilHoldsAsync("{}\n");
         await ClickAsync("Undo the last change …", "Undo");
         await Poll.UntilAsync(async () => await Document.ContentAsync() != "{}\n");
-        var text = $"\ufeff// Comment\r\n{await File.ReadAllTextAsync(await exported.PathAsync())}";
+        var text = $"\ufeff{await File.ReadAllTextAsync(await exported.PathAsync())}";
         var chooser = await console.Page.RunAndWaitForFileChooserAsync(() => ClickAsync("Import"));
         await chooser.SetFilesAsync(new FilePayload { Name = "a.json", MimeType = "text/plain", Buffer = Encoding.UTF8.GetBytes(text) });
         await console.Field("Also delete the 1 key that the file lacks").CheckAsync();

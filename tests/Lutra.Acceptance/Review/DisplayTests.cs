@@ -138,6 +138,20 @@ public sealed class DisplayTests : IAsyncLifetime
     private Task<string> PipedAsync(string line) =>
         LutraProcess.SucceedAsync([.. LutraProcess.Program, .. line.Split(' '), "-s", cluster.Endpoints, "--timeout", "1m"]);
 
+    [Fact]
+    public async Task A_question_is_asked_whatever_variables_the_shell_exports()
+    {
+        await cluster.Client.PutAsync("asked/a", "1");
+        using var asking = LutraProcess.Run(
+        [
+            "env", "JENKINS_URL=https://ci.example/", "script", "-qec",
+            $"'{string.Join("' '", LutraProcess.Program)}' del --prefix asked/ -s {cluster.Endpoints} --timeout 1m", "/dev/null",
+        ]);
+        await asking.WriteAsync("y\n");
+        await asking.ExitedAsync(TimeSpan.FromMinutes(2));
+        Assert.False(await cluster.Client.ExistsAsync("asked/a"));
+    }
+
     private Task<string> OnTerminalAsync(string line) => LutraProcess.SucceedAsync(
         "env", "NO_COLOR=1", "script", "-qec",
         $"'{string.Join("' '", LutraProcess.Program)}' {line} -s {cluster.Endpoints} --timeout 1m", "/dev/null");

@@ -64,6 +64,7 @@ public sealed class ReviewTests : IAsyncLifetime
     [InlineData("rest")]
     public Task Import(string transport) => CheckAsync(Reach.Folder, isAuthor: false, async () =>
     {
+        change = AsImported(change);
         await File.WriteAllTextAsync(file, Lines());
         return await MistakesAsync($"import {file} --overwrite --transport {transport}");
     });
@@ -99,6 +100,7 @@ public sealed class ReviewTests : IAsyncLifetime
     [InlineData(false)]
     public Task The_import_of_the_console(bool isDocument) => CheckAsync(Reach.Folder, isAuthor: isDocument, async () =>
     {
+        change = isDocument ? change : AsImported(change);
         await File.WriteAllTextAsync(file, isDocument ? await DocumentAsync() : Lines());
         await OpenAsync(folder);
         await Console.Page.Locator("input[type=file]").SetInputFilesAsync(file);
@@ -120,6 +122,9 @@ public sealed class ReviewTests : IAsyncLifetime
         return await ConfirmAsync();
     });
 
+    // An import does not look at the keys beside those that it replaces.
+    private static RiskyChange AsImported(RiskyChange change) => change.Needs == Reach.Folder ? change with { Kind = null } : change;
+
     /// <param name="isAuthor">The tool takes a settings file or an edit.</param>
     /// <param name="write">Makes the current change, allows its mistakes and returns them.</param>
     private async Task CheckAsync(Reach reach, bool isAuthor, Func<Task<IReadOnlyList<string>>> write)
@@ -135,7 +140,7 @@ public sealed class ReviewTests : IAsyncLifetime
             var mistakes = await write();
 
             var text = change.Text.Replace("~", folder, StringComparison.Ordinal);
-            if (change.Kind is null || (isAuthor && (change.IsRotation || change.Remains is not null)))
+            if (change.Kind is null || (isAuthor ? change.IsRotation : change.Kind == "other-spelling"))
                 Assert.Empty(mistakes);
             else
                 Assert.Contains(text, Assert.Single(mistakes), StringComparison.Ordinal);
@@ -159,7 +164,7 @@ public sealed class ReviewTests : IAsyncLifetime
         var (exit, errors) = await RunAsync(line, variables);
         if (exit == 0)
             return [];
-        Assert.Contains($"add: --allow {change.Kind}", errors, StringComparison.Ordinal);
+        Assert.Contains(change.Kind == "other-spelling" ? "add --prune" : $"add: --allow {change.Kind}", errors, StringComparison.Ordinal);
         Assert.Equal(RiskyChange.Parse(change.Stored), await StoredAsync());
         Assert.Equal((2, 0), (exit, (await RunAsync($"{line} --allow {change.Kind}", variables)).Exit));
         return [.. errors.Split('\n').TakeWhile(said => !said.StartsWith("Nothing was written", StringComparison.Ordinal))];

@@ -15,7 +15,7 @@ internal enum Reach
 /// <summary>A change of a folder, and what every tool must say about it. Keys are written as <c>path=value</c>.</summary>
 /// <param name="Kind">The mistake; null if there is none.</param>
 /// <param name="Text">What a tool says about it, with <c>~</c> for the folder.</param>
-/// <param name="Remains">The keys that a settings file deletes, so that it has no mistake.</param>
+/// <param name="Remains">The keys that a settings file deletes.</param>
 internal sealed record RiskyChange(
     string[] Stored, string[] Written, string? Kind, string Text = "", Reach Needs = Reach.Key, string[]? Remains = null)
 {
@@ -32,13 +32,11 @@ internal sealed record RiskyChange(
         new([$"Db={Password}"], [$"Db={Prod}"], Kind: null),
         new([$"Db={Prod}"], [$"Mail={Secret("staging", 1)}"], "other-key", "'~Mail' is encrypted for a key that no", Reach.Folder),
         new(["log_level=1"], ["log-level=2"], "other-spelling", "'~log-level' is another spelling of '~log_level'", Reach.Folder),
+        new(["Flags=[1, 2]"], ["Flags=[1 2]"], "syntax", "'~Flags' is not valid JSON"),
+        new(["a.yaml=port: 1"], ["a.yaml=port: [1"], "syntax", "'~a.yaml' is not valid YAML"),
         new(
-            ["Admins/0=ann", "Admins/1=bob", "Admins/2=former", "Name=shop"], ["Admins/0=ann", "Admins/1=carl"], "mixed-list",
-            "The list '~Admins' keeps old elements beside the new ones: '~Admins/2'.", Reach.Folder, ["Admins/2"]),
-        new(
-            ["Hosts/0/Name=a", "Hosts/0/Port=1", "Hosts/1/Name=b"], ["Hosts/0/Name=c"], "mixed-list",
-            "The list '~Hosts' keeps old elements beside the new ones: '~Hosts/0/Port' and 1 more.", Reach.Folder,
-            ["Hosts/0/Port", "Hosts/1/Name"]),
+            ["Admins/0=ann", "Admins/1=bob", "Admins/2=former", "Name=shop"], ["Admins/0=ann", "Admins/1=carl"], Kind: null, "",
+            Reach.Folder, ["Admins/2"]),
         new(["Users/17=ann", "Users/18=bob"], ["Users/17=carl"], Kind: null, Needs: Reach.Folder),
     ];
 

@@ -30,7 +30,8 @@ public sealed class ReachTests : IAsyncLifetime
             ($"import|--from-etcd={served.Address}|--prefix=|--overwrite", "omit --prefix"),
             ($"import|--from-etcd={served.Address}|--prefix=a/|--into-prefix=|--overwrite", "--into-root"),
             ($"import|--from-etcd={served.Address}|--prefix=a/|--into-prefix=shop|--overwrite", "write 'shop/'"),
-            ("del|--prefix=shop|--yes", "also reaches 'shop-prod/a'"), ("del|--prefix=user|--yes", "write 'user:'"),
+            ("del|--prefix=shop|--yes", "write 'shop/'"), ("del|--prefix=tmp|--yes", "add --beyond-folder"),
+            ("del|--prefix=empty-|--dry-run", "add --beyond-folder"), ("role|grant-permission|staff|read|--prefix=tmp-", "--beyond-folder"),
             ("revert|--prefix=shop|--to=1|--yes", "write 'shop/'"), ("undo|2|--prefix=shop|--yes", "write 'shop/'"),
             ("mv|--prefix|shop|store|--yes", "write 'shop/'"), ("txn|--else|del-prefix shop", "write 'shop/'"),
             ("role|grant-permission|staff|read|--prefix=future", "write 'future/'"),
@@ -50,10 +51,9 @@ public sealed class ReachTests : IAsyncLifetime
     [InlineData("del|--all|--yes", 0)]
     [InlineData("revert|--all|--to=1|--yes", 0)]
     [InlineData("txn|--then|del-all", 0)]
-    [InlineData("del|--prefix=tmp|--yes", 4)]
-    [InlineData("del|--prefix=shop-prod|--yes", 5)]
+    [InlineData("del|--prefix=user:|--yes", 5)]
+    [InlineData("del|--prefix=shop/|--yes", 5)]
     [InlineData("del|--prefix=shop|--beyond-folder|--yes", 4)]
-    [InlineData("revert|--prefix=tmp|--to=1|--yes", 4)]
     [InlineData("revert|--prefix=shop|--beyond-folder|--to=1|--yes", 4)]
     [InlineData("get|--all|--format=env", 6)]
     public async Task What_is_meant_is_done(string line, int keysLeft)
@@ -90,20 +90,13 @@ public sealed class ReachTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_revert_sees_the_keys_that_no_longer_exist()
-    {
-        await RunAsync(0, "del|--all|--yes");
-        await RunAsync(2, "revert|--prefix=shop|--to=2|--yes");
-    }
-
-    [Fact]
     public async Task A_wide_grant_is_made_on_request_and_can_then_be_repeated_and_revoked()
     {
         const string Grant = "role|grant-permission|staff";
         await RunAsync(0, $"{Grant}|read|--prefix=shop|--beyond-folder");
         await RunAsync(0, $"{Grant}|read|--prefix=shop");
         await RunAsync(2, $"{Grant}|readwrite|--prefix=shop");
-        await RunAsync(0, $"{Grant}|read|--prefix=tmp-");
+        await RunAsync(0, $"{Grant}|read|--prefix=tmp-|--beyond-folder");
         await RunAsync(0, $"{Grant}|read|--all");
         await RunAsync(0, "role|revoke-permission|staff|--prefix=shop");
         Assert.Equal("read\tall keys\nread\ttmp-*\n", (await RunAsync(0, "role|get|staff|-o|plain")).Output.ReplaceLineEndings("\n"));

@@ -29,7 +29,7 @@ public sealed class CopyTests(KeyPairs keys) : IClassFixture<KeyPairs>, IAsyncLi
     [InlineData("cp a/x c/", $"{Initial} c/x=one")]
     [InlineData("mv a/x a/x2", "a/x2=one a/y=two b/y=old b/z=own")]
     [InlineData("mv a/ b/ --overwrite --transport rest", "b/x=one b/y=two b/z=own")]
-    [InlineData("mv --prefix a c", "b/y=old b/z=own c/x=one c/y=two")]
+    [InlineData("mv --prefix a c --beyond-folder", "b/y=old b/z=own c/x=one c/y=two")]
     public async Task It_is_one_revision_that_undo_takes_back(string line, string expected)
     {
         Assert.Contains("lutra undo 6", await RunAsync(0, $"{line} --yes"), StringComparison.Ordinal);
@@ -85,30 +85,21 @@ public sealed class CopyTests(KeyPairs keys) : IClassFixture<KeyPairs>, IAsyncLi
     }
 
     [Theory]
-    [InlineData("cp a/ b/ --yes --overwrite")]
-    [InlineData("cp a/log-level b/ --yes")]
-    [InlineData("mv a/log-level b/log-level --yes")]
-    [InlineData("import FILE")]
-    [InlineData("import FILE --dry-run")]
-    public async Task Another_spelling_of_a_setting_is_refused_but_a_proxy_in_both_cases_is_not(string line)
+    [InlineData("cp a/ b/ --overwrite")]
+    [InlineData("mv a/aB3 b/")]
+    public async Task The_names_of_data_are_not_reviewed(string line)
     {
-        string[] added = ["log-level", "http_proxy"];
-        foreach (var key in (string[])["b/LOG_LEVEL", "b/HTTP_PROXY", .. added.Select(name => $"a/{name}")])
-            await Node.PutAsync(key, "1");
-        var file = Path.GetRandomFileName();
-        await File.WriteAllLinesAsync(file, added.Select(name => $$"""{"key":"b/{{name}}","value":"1"}"""));
-        try
-        {
-            var said = await RunAsync(2, line.Replace("FILE", file, StringComparison.Ordinal));
-            Assert.Contains("'b/log-level' is another spelling of 'b/LOG_LEVEL'", said, StringComparison.Ordinal);
-            Assert.DoesNotContain("HTTP_PROXY", said, StringComparison.Ordinal);
-            await RunAsync(0, $"import {file} --only-missing");
-            Assert.True(await Node.ExistsAsync("b/log-level"));
-        }
-        finally
-        {
-            File.Delete(file);
-        }
+        foreach (var key in (string[])["b/Ab3", "b/shards/0", "b/shards/1", "a/aB3", "a/shards/0"])
+            await Node.PutAsync(key, key);
+        await RunAsync(0, $"{line} --yes");
+        Assert.True(await Node.ExistsAsync("b/aB3"));
+    }
+
+    [Fact]
+    public async Task A_single_record_is_not_copied()
+    {
+        await Node.PutAsync("a/ring", """<key id="1" version="1"></key>""");
+        Assert.Contains("record of a service", await RunAsync(2, "cp a/ring b/ --yes"), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -203,7 +194,7 @@ public sealed class CopyTests(KeyPairs keys) : IClassFixture<KeyPairs>, IAsyncLi
 
         await RunAsync(0, "put c/lock/7 me --lease 7");
         Assert.Contains("'c/lock/7' belongs to a lock", await RunAsync(2, "mv c/ d/ --yes"), StringComparison.Ordinal);
-        Assert.Contains("not copied: 'c/host' and 1 more", await RunAsync(0, "cp c/ d/ --yes"), StringComparison.Ordinal);
+        Assert.Contains("not copied: 'c/host', 'c/lock/7'", await RunAsync(0, "cp c/ d/ --yes"), StringComparison.Ordinal);
         Assert.EndsWith("c/y=two d/x=one d/y=two", await ContentAsync(), StringComparison.Ordinal);
 
         await Node.PutAsync("b/bank/log/tail", $"{Guid.Empty:N}-1");

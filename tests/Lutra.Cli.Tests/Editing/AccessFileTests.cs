@@ -74,7 +74,8 @@ public sealed class AccessFileTests : IAsyncLifetime
         await RunAsync(0, "user", "add", "system:other", "--no-password");
         var exported = await RunAsync(0, "auth", "export", "--with-hashes");
         Assert.Contains("system:other", exported, StringComparison.Ordinal);
-        Assert.Contains("only with --prune: role shop and 6 more", await ApplyAsync(0, Little), StringComparison.Ordinal);
+        var kept = await ApplyAsync(0, Little, "--prune=false");
+        Assert.Contains("only with --prune: role shop and 6 more", kept, StringComparison.Ordinal);
         Assert.Contains("7 to delete", await ApplyAsync(0, Little, "--prune"), StringComparison.Ordinal);
         Assert.Equal(["root"], node.Node.Auth.Users.Keys);
         await ApplyAsync(0, exported);
@@ -86,11 +87,37 @@ public sealed class AccessFileTests : IAsyncLifetime
     {
         const string Fewer = "users: [{name: 'system:node', no_password: true}]";
         await ApplyAsync(0, Everything);
-        Assert.Matches("lacks 'user alice'.*--prune=false", await ApplyAsync(2, Fewer));
+        Assert.Matches("lack 'user alice'.*--prune=false", await ApplyAsync(2, Fewer));
         await ApplyAsync(0, Fewer, "--prune=false");
         Assert.Contains("alice", node.Node.Auth.Users.Keys);
         await ApplyAsync(0, Fewer, "--prune");
         Assert.DoesNotContain("alice", node.Node.Auth.Users.Keys);
+    }
+
+    [Theory]
+    [InlineData("roles: []", "role shop")]
+    [InlineData("issuers: []", "issuer ci")]
+    [InlineData("bindings: []", "binding ci")]
+    public async Task So_is_whatever_else_gives_access(string list, string missing)
+    {
+        await ApplyAsync(0, Everything);
+        Assert.Matches($"lack '{missing}.*--prune=false", await ApplyAsync(2, list));
+        await ApplyAsync(0, list, "--prune=false");
+    }
+
+    [Fact]
+    public async Task A_new_grant_names_a_folder_and_an_older_one_is_kept_and_exported_as_a_range()
+    {
+        const string Wide = "roles: [{name: web, permissions: [{kind: read, prefix: shop}]}]";
+        Assert.Contains("write from: 'shop' and to: 'shoq'", await ApplyAsync(2, Wide), StringComparison.Ordinal);
+        await ApplyAsync(0, Wide.Replace("prefix: shop", "from: 'shop', to: 'shoq'", StringComparison.Ordinal));
+        Assert.StartsWith("No changes", await ApplyAsync(0, Wide), StringComparison.Ordinal);
+        await ApplyAsync(2, Wide.Replace("read", "readwrite", StringComparison.Ordinal));
+
+        var exported = await RunAsync(0, "auth", "export");
+        await RunAsync(0, "role", "delete", "web");
+        await ApplyAsync(0, exported);
+        Assert.Equal(KeyRange.Prefix("shop"u8.ToArray()), Assert.Single(node.Node.Auth.Roles["web"].Permissions).Range);
     }
 
     [Fact]

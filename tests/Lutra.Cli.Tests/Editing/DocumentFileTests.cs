@@ -63,7 +63,6 @@ public sealed class DocumentFileTests
 
     [Theory]
     [InlineData("a-b", "1", "are both the variable a_b")]
-    [InlineData("c", "\0", "has a NUL")]
     [InlineData("", "1", "has no name")]
     public void A_key_that_cannot_be_a_variable_is_refused(string path, string value, string message) => Assert.Contains(
         message, Assert.Throws<LutraException>(Stored([("a_b", "1"), (path, value)]).ToVariables).Message, StringComparison.Ordinal);

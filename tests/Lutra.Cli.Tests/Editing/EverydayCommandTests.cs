@@ -85,12 +85,12 @@ public sealed class EverydayCommandTests : IAsyncLifetime
     {
         var lease = (await Node.GrantLeaseAsync(600, 0xabc)).Lease;
         foreach (var key in (string[])["shop/job/abc", "shop/job.cooldown", "shop/web/abd"])
-            await Node.PutAsync(new PutOperation(Encoding.UTF8.GetBytes(key), "x"u8.ToArray(), lease));
+            await Node.PutAsync(new PutOperation(Encoding.UTF8.GetBytes(key), "x abc"u8.ToArray(), lease));
         foreach (var key in (string[])["shop/", "shop/web/", "shop/abc", "shop/own.cooldown"])
             await Node.PutAsync(key, "");
 
         await File.WriteAllTextAsync(file, await RunAsync(0, "get --prefix shop --format env"));
-        Assert.Equal(["abc=", "own.cooldown=", "web__abd=x"], await File.ReadAllLinesAsync(file));
+        Assert.Equal(["abc=", "own.cooldown=", "web__abd='x abc'"], await File.ReadAllLinesAsync(file));
         Assert.StartsWith("No changes", await RunAsync(0, "apply FILE --prefix shop --prune"), StringComparison.Ordinal);
         Assert.Equal(7, (await RunAsync(0, "get --prefix shop")).Split('\n').Length);
 
@@ -132,8 +132,8 @@ public sealed class EverydayCommandTests : IAsyncLifetime
     [InlineData("port: 1", "port: 2", false, "a.yaml")]
     [InlineData("port: [1", "port: [2", false, "a.yaml")]
     [InlineData("port: 1", "port: [1", true, "a.YAML")]
-    [InlineData("a: 1\nb: 2", "a: 1\nb: [2", true)]
-    [InlineData(null, "{\"a\": }", true)]
+    [InlineData("a: 1\nb: 2", "a: 1\nb: [2", false)]
+    [InlineData(null, "{\"a\": }", false)]
     [InlineData(null, "a", true, "a.json")]
     [InlineData(null, "[{Level}] {Message}", false)]
     public async Task An_edit_that_breaks_the_syntax_must_be_allowed(string? before, string after, bool isBroken, string key = "a")
@@ -146,18 +146,20 @@ public sealed class EverydayCommandTests : IAsyncLifetime
         Assert.Equal(after, (await Node.GetAsync(key))!.Text());
     }
 
-    [Theory]
-    [InlineData("shop/log-level", true)]
-    [InlineData("shop/LOG_LEVEL", false)]
-    [InlineData("shop/Hosts/1", false)]
-    public async Task A_new_key_that_is_another_spelling_must_be_allowed(string key, bool isMistake)
+    [Fact]
+    public async Task Only_a_document_is_refused_for_a_spelling_and_its_advice_renames_the_setting()
     {
-        Assert.SkipWhen(OperatingSystem.IsWindows() || !Console.IsOutputRedirected, "It needs a shell, and would ask in a terminal.");
-        foreach (var stored in (string[])["shop/log_level", "shop/LOG_LEVEL", "shop/Hosts/0"])
-            await Node.PutAsync(stored, "1");
-        Environment.SetEnvironmentVariable("VISUAL", "echo 2 >");
-        await EditAsync(key, isMistake ? "other-spelling" : null);
-        Assert.Equal("2", (await Node.GetAsync(key))!.Text());
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "It needs a shell.");
+        await Node.PutAsync("shop/log-level", "1");
+        await File.WriteAllTextAsync(file, "log_level: 2");
+        var refusal = await RunAsync(2, "apply FILE --prefix shop/ --yes");
+        Assert.Contains("add --prune", refusal, StringComparison.Ordinal);
+        Assert.DoesNotContain("--allow", refusal, StringComparison.Ordinal);
+        await RunAsync(0, "apply FILE --prefix shop/ --yes --prune");
+        Assert.Equal("log_level=2", await RunAsync(0, "get --prefix shop/ --format env"));
+
+        Environment.SetEnvironmentVariable("VISUAL", "echo 3 >");
+        await RunAsync(0, "edit shop/Log_Level");
     }
 
     [Fact]
@@ -194,15 +196,15 @@ public sealed class EverydayCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_import_reviews_a_list_across_its_batches_and_limits_its_findings()
+    public async Task An_import_reviews_all_its_batches_and_limits_its_findings()
     {
         var list = string.Join(',', Enumerable.Repeat("\"lutra:jwe:a\"", 151));
         await Node.ApplySettingsAsync("a/", $$"""{"List": [{{list}}]}""", SettingsMistakes.MalformedSecret);
         await File.WriteAllLinesAsync(file, Enumerable.Range(0, 150).Select(index => $$"""{"key":"a/List/{{index}}","value":""}"""));
         Assert.DoesNotContain("Note", await RunAsync(0, "import FILE --only-missing"), StringComparison.Ordinal);
         Assert.Matches(
-            "new ones: 'a/List/150'.\n130 more keys have the mistake plain-text.\n.*--allow plain-text,mixed-list$",
-            await RunAsync(2, "import FILE --overwrite"));
+            "\n130 more keys have the mistake plain-text.\n.*--allow plain-text$", await RunAsync(2, "import FILE --overwrite"));
+        await RunAsync(0, "import FILE --overwrite --dry-run --allow plain-text,mixed-list");
         Assert.Equal(2, Node.Revision.Value);
     }
 

@@ -71,7 +71,7 @@ public sealed class MachineRevertTests : IAsyncLifetime
             await node.Alice.DeletePrefixAsync("app/");
         else
             await node.Alice.PutAsync(Prefix + "log/head", (await node.Alice.GetAsync(Prefix + "log/head"))!.Value);
-        await node.RunAsync(0, "revert", "--prefix", Prefix.TrimEnd('/'), "--to", intact, "--yes");
+        await node.RunAsync(0, "revert", "--prefix", Prefix.TrimEnd('/'), "--beyond-folder", "--to", intact, "--yes");
         Assert.Equal(13, await AddAsync(2));
     }
 

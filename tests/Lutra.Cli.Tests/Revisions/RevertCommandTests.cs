@@ -131,7 +131,7 @@ public sealed class RevertCommandTests : IAsyncLifetime
             Assert.Contains("\tdeploy\tput\tapp/a\tbad", changes.Output, StringComparison.Ordinal);
         }
 
-        await busy.RunAsync(0, "revert", "app/a", "--to", time, "--user", "deploy", "--from-backup", busy.Backup, "--yes");
+        await busy.RunAsync(0, "revert", "app/a", "--to", time, "--by", "deploy", "--from-backup", busy.Backup, "--yes");
         Assert.Equal(["app/a=good"], await busy.ContentAsync());
     }
 
@@ -232,7 +232,7 @@ public sealed class RevertCommandTests : IAsyncLifetime
             (2, "in the future", ["revert", "app/a", "--to", "1", "--until", "2999-01-01T00:00:00Z"]),
             (1, "future", ["revert", "app/a", "--to", "3"]),
             (2, "is before", ["revert", "app/a", "--to", "2", "--until", "1"]),
-            (2, "at most once", ["revert", "app/a", "--to", "1", "--user", "alice", "--user", "deploy"]),
+            (2, "needs a name", ["revert", "app/a", "--to", "1", "--by", ""]),
             (2, "requires --from-backup", ["revert", "app/a", "--to", "1", "--key-file", "key"]),
             (2, "cannot be combined", ["history", "--follow", "--from-backup", node.Backup]),
             (1, "missing", ["history", "--from-backup", Path.Combine(node.Backup, "missing")]),
@@ -240,7 +240,7 @@ public sealed class RevertCommandTests : IAsyncLifetime
         foreach (var (exit, reason, words) in cases)
             Assert.Contains(reason, (await node.RunAsync(exit, words)).Errors, StringComparison.Ordinal);
         Assert.Contains("Nothing to revert", (await node.RunAsync(0, "revert", "app/a", "--to", "2")).Output, StringComparison.Ordinal);
-        var mistyped = await node.RunAsync(0, "revert", "app/a", "--to", "1", "--user", "alise");
+        var mistyped = await node.RunAsync(0, "revert", "app/a", "--to", "1", "--by", "alise");
         Assert.Contains("shows who changed them", mistyped.Errors, StringComparison.Ordinal);
     }
 }

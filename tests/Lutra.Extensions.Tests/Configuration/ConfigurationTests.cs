@@ -40,7 +40,8 @@ public sealed class ConfigurationTests(RunningStore store)
         using var manager = new ConfigurationManager();
         manager.AddLutra(store.Node, "team/", optional: true, reloadOnChange: true);
         Assert.Empty(manager.AsEnumerable());
-        await store.Node.PutAsync("team/job.cooldown", "web1", TimeSpan.FromHours(1));
+        var lease = (await store.Node.GrantLeaseAsync(3600)).Lease;
+        await store.Node.PutAsync(Do.Put("team/job.cooldown", $"web1 {lease:x}", lease));
         await store.Node.PutAsync("team/Leased", "1", TimeSpan.FromHours(1));
         await Poll.UntilAsync(() => manager["Leased"] == "1");
         Assert.Single(manager.AsEnumerable());

@@ -19,7 +19,8 @@ internal sealed class ImportTarget : FuzzTarget
     {
         var line = Bed(() => Encoding.UTF8.GetString(input));
         var put = ImportReader.ReadSingle(line);
-        var again = ImportReader.ReadSingle(ExportLine.Write(new KeyValue(put.Key, put.Value, default, default, 1)));
+        var written = ExportLine.Write(new KeyValue(put.Key, put.Value, default, default, 1));
+        var again = ImportReader.ReadSingle(Encoding.UTF8.GetString(written.Span));
         Require(again.Key.Span.SequenceEqual(put.Key.Span) && again.Value.Span.SequenceEqual(put.Value.Span), "a line that was read is written as another");
     }
 

@@ -32,7 +32,7 @@ internal sealed class BackupExportCommand : ArchiveCommand
 
         void Write(IEnumerable<KeyValue> keys, Func<long, long?> ttlOf) => ExportFile.WriteAsync(path, async output =>
         {
-            exporter = new Exporter((lease, _) => Task.FromResult(ttlOf(lease)));
+            exporter = new Exporter((lease, _) => Task.FromResult(ttlOf(lease)), findLease: (_, _) => Task.FromResult(0L));
             foreach (var each in keys)
                 await exporter.WriteAsync([each], output, CancellationToken.None);
         }).GetAwaiter().GetResult();

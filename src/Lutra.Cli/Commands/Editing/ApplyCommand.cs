@@ -63,7 +63,8 @@ internal sealed class ApplyCommand : ClientCommand
         };
         var allowed = allow.Of(parsed) | (parsed.GetValue(checkSecrets) ? SettingsMistakes.None : OfSecrets);
         var document = await DocumentFile.ReadAsync(parsed.GetRequiredValue(file), parsed.GetValue(format), cancellationToken);
-        var plan = await SettingsPreview.CreateAsync(client, given, document, parsed.GetValue(prune), cancellationToken);
+        var plan = await SettingsPreview.CreateAsync(
+            client, given, document, parsed.GetValue(prune), YamlSyntax.FindFault, cancellationToken);
 
         // This comes before the preview, which could show a plain password.
         plan.Review.Require(allowed, AllowOption.Advice);

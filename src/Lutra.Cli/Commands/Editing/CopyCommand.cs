@@ -52,10 +52,10 @@ internal sealed class CopyCommand : ClientCommand
         {
             Moves = moves,
             OnlyMissing = parsed.GetValue(onlyMissing),
+            FindYamlFault = YamlSyntax.FindFault,
         };
         var allowed = allow.Of(parsed);
-        if (moves && names.IsPrefix && beyondFolder.GuardOf(parsed, names.From) is { } guard)
-            await guard.CheckAsync(client, cancellationToken);
+        beyondFolder.Check(parsed, moves && names.IsPrefix ? names.From : null);
         var plan = await CopyPlan.CreateAsync(client, request, Revision.None, cancellationToken);
         if (plan.SourceKeys == 0)
             throw new LutraException(LutraError.KeyNotFound, names.DescribeMissing(names.From));

@@ -103,8 +103,7 @@ internal sealed class EditCommand : ClientCommand
         ILutraClient client, KeyValue before, byte[] after, SettingsMistakes allowed, CancellationToken cancellationToken)
     {
         var edit = new KeyDifference(before.Version == 0 ? null : before, before with { Value = after });
-        var review = await EditReview.OfKeyAsync(client, edit, cancellationToken);
-        new EditReview(YamlSyntax.FindFault).CheckSyntax(review, edit);
+        var review = await ChangeReview.OfEditAsync(client, edit, YamlSyntax.FindFault, cancellationToken);
         if (Console.IsInputRedirected || Console.IsOutputRedirected)
             review.Require(allowed, AllowOption.Advice);
         var refused = review.Found & ~allowed;

@@ -80,7 +80,7 @@ internal static class HelpTopics
             ],
             Copies,
             "Writes up to 4,096 keys as one revision or not at all, which lutra undo takes back. Other keys of the target stay. "
-            + "The copy of a folder leaves out keys with a lease."),
+            + "The copy of a folder leaves out keys with a lease, and the records of services."),
         ["mv"] = new(
             ["lutra mv app/url app/address", "lutra mv app/ shop/    # shows the changes and asks", "lutra mv app/url archive/ --yes"],
             Copies,
@@ -247,8 +247,8 @@ internal static class HelpTopics
             "One line per key, all at the same revision, without locks."),
         ["import"] = new(
             ["lutra import all.jsonl", "zcat users.jsonl.gz | lutra import", "lutra import all.jsonl --from-line 5001", "lutra import --from-etcd localhost:2379 --endpoints localhost:8001", "lutra import --from-etcd old:2379 --prefix app/ --into-prefix copy/", "lutra import --from-etcd old:2379 --overwrite"],
-            "0 done; 1 --from-etcd would overwrite keys; 2 an invalid line, or a mistake; 4 --overwrite or --only-missing is needed, or a "
-            + "state machine was left out; 5 not done; 7 unknown: import it again.",
+            "0 done; 1 --from-etcd would overwrite keys; 2 an invalid line, or a mistake; 4 --overwrite or --only-missing is needed, or "
+            + "keys other than locks were left out; 5 not done; 7 unknown: import it again.",
             "Reads lines of JSON objects, JSON arrays, and the output of etcdctl get -w json, also compressed with gzip. "
             + "Nothing is written until the whole file has been checked. For a settings file, use lutra apply. "
             + "--from-line, --only-missing, --allow and --dry-run apply only to files."),

@@ -33,8 +33,7 @@ internal sealed class DelCommand : ClientCommand
     {
         var what = keys.Of(parsed, notesFolder: false);
         keys.RefuseEmpty(parsed);
-        if (beyondFolder.GuardOf(parsed, keys.PrefixOf(parsed)) is { } guard)
-            await guard.CheckAsync(client, cancellationToken);
+        beyondFolder.Check(parsed, keys.PrefixOf(parsed));
         if (confirmation.IsDryRun(parsed))
             return ExitCodeOf(parsed, await PreviewAsync(client, what, keys.Describe(parsed), writer, cancellationToken));
         if (!what.IsSingleKey && !confirmation.IsGiven(parsed))

@@ -93,11 +93,17 @@ internal sealed class GetCommand : ClientCommand
     /// <returns>The number of keys.</returns>
     private static int Print(StoredSettings stored, DocumentFormat format, bool typed, SecretKeyRing? secrets)
     {
+        if (stored.Binary.Sentence("Binary values are no settings, and are left out") is { } binary)
+            ErrorOutput.Note(binary);
         if (secrets is not null)
-            stored = new StoredSettings(stored.Prefix, stored.Revision, stored.Keys.Select(secrets.Decrypt));
+            stored = new StoredSettings(stored.Prefix, stored.Revision, stored.Keys.Select(key => RequireText(secrets.Decrypt(key))));
         Console.Out.Write(DocumentFile.Write(stored, format, typed));
         if (stored.Keys.Length > SettingsDocument.KeysMax)
             ErrorOutput.Note($"this file has {stored.Keys.Length} keys, and lutra apply takes at most {SettingsDocument.KeysMax}.");
         return stored.Keys.Length;
     }
+
+    private static KeyValue RequireText(KeyValue decrypted) => KeyKinds.IsText(decrypted.Value.Span)
+        ? decrypted
+        : throw new UsageException($"The secret {SettingNames.Quote(decrypted.KeyText())} is not text. Get it without --format.");
 }

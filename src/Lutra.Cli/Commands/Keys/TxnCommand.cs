@@ -31,7 +31,7 @@ internal sealed class TxnCommand : ClientCommand
             [.. (parsed.GetValue(then) ?? []).Select(TransactionParser.Operation)],
             [.. (parsed.GetValue(otherwise) ?? []).Select(TransactionParser.Operation)]);
         if (!parsed.GetValue(beyondFolder))
-            await TransactionParser.GuardFoldersAsync(client, transaction, cancellationToken);
+            TransactionParser.RequireFolders(transaction);
         var done = await client.TransactAsync(transaction, default, cancellationToken);
         if (writer.IsJson)
         {

@@ -1,3 +1,4 @@
+using Lutra.Abstractions.Keys;
 using Lutra.Abstractions.Operations;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
@@ -14,13 +15,14 @@ internal sealed class Cooldown(ILutraClient client, string name)
     private readonly byte[] key = TextFormat.ToBytes($"{name}.cooldown");
     private long lease;
 
-    /// <summary>Returns whether the lock is cooling down, and says so if it is.</summary>
+    /// <summary>Returns whether the lock is cooling down, and says so if it is. A key without a lease would never end.</summary>
     public async Task<bool> ReportAsync(CancellationToken cancellationToken)
     {
         var found = await ExplainDenialAsync(client.RangeAsync(new RangeOperation(KeyRange.Single(key)), default, cancellationToken));
-        if (found.KeyValues is not [var mark])
+        if (found.KeyValues is not [{ Lease: not 0 } mark])
             return false;
-        ErrorOutput.Hint($"The lock {ResultWriter.Text(name)} is cooling down after a run by {ResultWriter.Text(mark.Value.Span)}, "
+        var holder = KeyKinds.Of(mark) == KeyKind.Lock ? mark.Value[..mark.Value.Span.LastIndexOf((byte)' ')] : mark.Value;
+        ErrorOutput.Hint($"The lock {ResultWriter.Text(name)} is cooling down after a run by {ResultWriter.Text(holder.Span)}, "
             + $"until the key {ResultWriter.Text(key)} expires or is deleted.");
         return true;
     }
@@ -31,7 +33,7 @@ internal sealed class Cooldown(ILutraClient client, string name)
         if (await ReportAsync(cancellationToken))
             return false;
         lease = (await client.GrantLeaseAsync((long)Math.Ceiling(time.TotalSeconds), 0, cancellationToken)).Lease;
-        var begin = new TransactionOperation([held.IsHeld], [new PutOperation(key, value, lease)], []);
+        var begin = new TransactionOperation([held.IsHeld], [new PutOperation(key, KeyKinds.CooldownValue(value, lease), lease)], []);
         return (await ExplainDenialAsync(client.TransactAsync(begin, default, cancellationToken))).Succeeded;
     }
 

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Lutra.Abstractions.History;
-using Lutra.Abstractions.Keys;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Node.Backup;
@@ -78,7 +77,7 @@ internal sealed class BackupRevert : IDisposable
             RevertStep[] steps = [];
             foreach (var batch in page.Chunk(LutraLimits.TransactionOperationsMax))
                 steps = [.. steps, .. await DecideAsync(writer, batch, cancellationToken)];
-            steps = StateMachineKeys.LeaveOut(steps);
+            steps = RevertStep.LeaveOutMachines(steps);
             if (!isDryRun)
                 await writer.WriteAsync(steps, cancellationToken);
             yield return [.. steps.Select(static step => step.ToResult())];

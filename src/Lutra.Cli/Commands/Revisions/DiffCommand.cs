@@ -103,8 +103,8 @@ internal sealed class DiffCommand : ClientCommand
         var document = await DocumentFile.ReadAsync(file, format: null, cancellationToken);
         var options = local.Of(parsed);
         var at = await to.Of(parsed).ResolveAsync(client.History, options, cancellationToken);
-        var stored = await StoredSettings.ReadAsync(client, prefix, options, at, cancellationToken);
-        var plan = new SettingsPlan(stored, document, prunes: false);
+        var stored = await StoredSettings.ReadAsync(client, prefix, options, at, cancellationToken, document);
+        var plan = new SettingsPlan(stored, document, prunes: false, YamlSyntax.FindFault);
         if (!showValues.Of(parsed) && !parsed.GetValue(patch))
             plan.Changes.ToList().ForEach(each => Console.Out.WriteLine(WithoutValues(each)));
         else if (showValues.Masks(parsed) && !writer.IsTable)

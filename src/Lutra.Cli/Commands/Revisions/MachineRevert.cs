@@ -54,7 +54,7 @@ internal sealed class MachineRevert(StoredMachine stored, KeyReader readPast)
             return;
         isRead = true;
         head = await readPast(Do.Get(stored.HeadKey).Range).FirstOrDefaultAsync(cancellationToken);
-        if (StateMachineKeys.IsEnd(head))
+        if (head is not null && KeyKinds.Of(head) == KeyKind.StateMachine)
             past = await stored.ReadPastAsync(readPast);
     }
 }

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
-using Lutra.Abstractions.History;
 using Lutra.Cli.Output;
 using Lutra.Protocol.History;
 
@@ -21,6 +20,8 @@ internal sealed class RangeReversal : Reversal<KeyRevert>
 
     protected override ReversalWords Words { get; } = new("revert", "Reverting", "that did not exist then", "as before");
 
+    protected override bool IsRevert => true;
+
     protected override string Question => $"Revert to revision {request.To}?";
 
     // A time such as '10m ago' would mean another revision by then.
@@ -37,8 +38,6 @@ internal sealed class RangeReversal : Reversal<KeyRevert>
         : MachineRevert.Advice(machine, request.To.Value);
 
     protected override KeyRevert RevertOf(KeyRevert item) => item;
-
-    protected override bool IsOwned(KeyRevert revert) => revert.Action == UndoAction.ChangedSince && RevertStep.IsOwned(revert.Difference);
 
     protected override JsonObject JsonOf(KeyRevert item, KeyDifference shown, bool withValues)
     {

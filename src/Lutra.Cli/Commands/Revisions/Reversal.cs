@@ -13,6 +13,8 @@ internal abstract class Reversal<T>
 
     protected abstract ReversalWords Words { get; }
 
+    protected abstract bool IsRevert { get; }
+
     protected abstract string Question { get; }
 
     /// <summary>A sentence that says how to go on after an interruption.</summary>
@@ -43,9 +45,6 @@ internal abstract class Reversal<T>
 
     protected abstract KeyRevert RevertOf(T item);
 
-    /// <summary>Whether the key is skipped because it belongs to the owner of a lease.</summary>
-    protected virtual bool IsOwned(KeyRevert revert) => false;
-
     /// <param name="shown">Its versions, with the values to print.</param>
     protected abstract JsonObject JsonOf(T item, KeyDifference shown, bool withValues);
 
@@ -59,15 +58,13 @@ internal abstract class Reversal<T>
 
     private async Task<RevertTally> PlanAsync(TextWriter text, ReversalChoices choices, bool isJson, CancellationToken cancellationToken)
     {
-        var (plan, shown) = (new RevertTally(IsOwned), 0L);
+        var (plan, shown) = (new RevertTally(IsRevert), 0L);
         var view = choices.ShowsValues ? DiffView.ForPreview(text, choices.IsDryRun) : null;
         await RunPassAsync(isDryRun: true, plan, item =>
         {
             if (plan.Keys == 1)
                 text.WriteLine(Heading(item));
             var revert = RevertOf(item);
-            if (revert.Action is not (UndoAction.AlreadyUndone or UndoAction.ChangedSince))
-                choices.Guard?.Add(revert.Difference.Key.Span);
             if (choices.IsDryRun || plan.CountLike(revert) <= KeysShown)
             {
                 shown++;
@@ -116,7 +113,7 @@ internal abstract class Reversal<T>
 
     private async Task<RevertTally> WriteAsync(long keys, bool isJson, ReversalChoices choices, CancellationToken cancellationToken)
     {
-        var done = new RevertTally(IsOwned);
+        var done = new RevertTally(IsRevert);
         try
         {
             return await TransferProgress.ShowAsync(Words.Activity, keys, async moved =>

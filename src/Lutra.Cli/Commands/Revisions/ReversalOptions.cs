@@ -5,8 +5,7 @@ using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Commands.Revisions;
 
-internal readonly record struct ReversalChoices(
-    bool IsConfirmed, bool IsDryRun, bool DropsEndedLeases, bool ShowsValues, bool Masks, FolderGuard? Guard);
+internal readonly record struct ReversalChoices(bool IsConfirmed, bool IsDryRun, bool DropsEndedLeases, bool ShowsValues, bool Masks);
 
 /// <summary>The options of both undo and revert.</summary>
 internal sealed class ReversalOptions
@@ -28,11 +27,11 @@ internal sealed class ReversalOptions
         command.Add(beyondFolder);
     }
 
-    public ReversalChoices Of(ParseResult parsed, string? prefix) => new(
-        confirmation.IsGiven(parsed),
-        confirmation.IsDryRun(parsed),
-        parsed.GetValue(dropEndedLeases),
-        showValues.Of(parsed),
-        showValues.Masks(parsed),
-        beyondFolder.GuardOf(parsed, prefix));
+    public ReversalChoices Of(ParseResult parsed, string? prefix)
+    {
+        beyondFolder.Check(parsed, prefix);
+        return new(
+            confirmation.IsGiven(parsed), confirmation.IsDryRun(parsed), parsed.GetValue(dropEndedLeases), showValues.Of(parsed),
+            showValues.Masks(parsed));
+    }
 }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Lutra.Abstractions.Text;
 using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
@@ -13,13 +12,6 @@ internal sealed class RevertCommand : ClientCommand
     private readonly KeySelection keys = new(KeyForms.KeyArgument, isRequired: true);
     private readonly MomentOption to = new("--to", $"The revision to go back to, or a time: {PointInTime.Examples}", "--to-revision");
     private readonly MomentOption until = new("--until", "Leave keys alone that were written after this [default: now]");
-    private readonly Option<string[]> users = new("--user")
-    {
-        Description = "The user, if authentication is on. A name without a password means --by NAME here [LUTRA_USER]",
-        HelpName = "NAME:PASSWORD",
-        AllowMultipleArgumentsPerToken = false,
-    };
-
     private readonly Option<string?> by = new("--by")
     {
         Description = "Revert only the changes of this user, as lutra history names it",
@@ -35,15 +27,12 @@ internal sealed class RevertCommand : ClientCommand
         keys.AddTo(this);
         Add(to);
         Add(until);
-        ReplaceUserOption(users);
         Add(by);
         reversal.AddTo(this);
         backup.AddTo(this);
     }
 
     public static Command Create() => new RevertCommand();
-
-    protected override string? LoginOf(ParseResult parsed) => UserWhere(parsed, hasPassword: true);
 
     protected override async Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
@@ -55,15 +44,9 @@ internal sealed class RevertCommand : ClientCommand
         keys.RefuseEmpty(parsed);
         var request = new RevertRequest(keys.Of(parsed), Revision.None)
         {
-            User = (UserWhere(parsed, hasPassword: false), parsed.GetValue(by)) switch
-            {
-                (_, "") or (not null, not null) => throw new UsageException("--by needs a name, and cannot be combined with --user NAME."),
-                var (plain, any) => plain ?? any,
-            },
+            User = parsed.GetValue(by) is not "" and var author ? author : throw new UsageException("--by needs a name."),
             DropEndedLeases = choices.DropsEndedLeases,
         };
-        if (request.User is { } author && parsed.GetValue(by) is null)
-            ErrorOutput.Note($"--user without a password does not log in here, but means --by {ShellWord.QuoteIfNeeded(author)}.");
         if (backup.IsGiven(parsed))
         {
             return await backup.RunAsync(parsed, async source =>
@@ -110,14 +93,4 @@ internal sealed class RevertCommand : ClientCommand
             return null;
         }
     }
-
-    private string? UserWhere(ParseResult parsed, bool hasPassword) =>
-        (parsed.GetValue(users) ?? []).Where(user => user.Contains(':', StringComparison.Ordinal) == hasPassword).ToArray() switch
-        {
-            [] => null,
-            [""] => throw new UsageException("--user must not be empty."),
-            [var only] => only,
-            _ => throw new UsageException(
-                "Give --user at most once with a name, whose changes are reverted, and once with NAME:PASSWORD to log in."),
-        };
 }

@@ -1,41 +1,46 @@
+using Lutra.Abstractions.History;
 using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Commands.Revisions;
 
 /// <summary>Counts the actions of one pass of an undo or a revert, and describes them.</summary>
-/// <param name="isOwned">Whether a key is skipped because it belongs to the owner of a lease.</param>
-internal sealed class RevertTally(Func<KeyRevert, bool> isOwned)
+internal sealed class RevertTally(bool isRevert)
 {
     private readonly long[] counts = new long[Enum.GetValues<UndoAction>().Length];
     private readonly SortedSet<string> machinesLeftOut = new(StringComparer.Ordinal);
     private string? machineRestored;
     private long machineKeys;
     private long detached;
-    private long owned;
+    private long leased;
+    private long records;
 
-    // The owned keys that were permanent, so that their data does not come back.
-    private long ownedData;
+    // The owned keys that the user expects back: all those of an undo, and those of a revert that were permanent data.
+    private long missed;
 
     public long Pages { get; set; }
 
-    public long Keys => counts.Sum() + machineKeys + owned;
+    public long Keys => counts.Sum() + machineKeys + leased + records;
 
     public long Writes =>
         this[UndoAction.Restore] + this[UndoAction.RestoreWithoutLease] + this[UndoAction.Delete] + (machineRestored is null ? 0 : 1);
 
-    public ExitCode ExitCode => this[UndoAction.ChangedSince] + this[UndoAction.LeaseEnded] + machinesLeftOut.Count + ownedData > 0
+    public ExitCode ExitCode => this[UndoAction.ChangedSince] + this[UndoAction.LeaseEnded] + machinesLeftOut.Count + missed > 0
         ? ExitCode.CompareFailed
         : ExitCode.Ok;
 
     public bool IsAtomic => Pages == 1;
 
     public string? LeaseWarning => detached == 0 ? null
-        : $"Warning: this takes {Plural.Of(detached, "key")} away from a lease, such as that of a lock's present holder.";
+        : $"Warning: this takes {Plural.Of(detached, "key")} away from a lease.";
 
     public long this[UndoAction action] => counts[(int)action];
 
-    public long CountLike(KeyRevert revert) =>
-        revert.StateMachine is not null ? machineKeys : isOwned(revert) ? owned : this[revert.Action];
+    public long CountLike(KeyRevert revert) => revert.StateMachine is not null ? machineKeys : OwnerOf(revert) switch
+    {
+        null => this[revert.Action],
+        KeyOwner.Service => records,
+        _ => leased,
+    };
 
     public void Add(KeyRevert revert)
     {
@@ -50,10 +55,10 @@ internal sealed class RevertTally(Func<KeyRevert, bool> isOwned)
         }
 
         var (before, after) = revert.Difference;
-        if (isOwned(revert))
+        if (OwnerOf(revert) is { } owner)
         {
-            owned++;
-            ownedData += before is { Lease: 0 } ? 1 : 0;
+            (owner == KeyOwner.Service ? ref records : ref leased)++;
+            missed += !isRevert || (owner != KeyOwner.Service && before is { Lease: 0 }) ? 1 : 0;
             return;
         }
 
@@ -70,7 +75,8 @@ internal sealed class RevertTally(Func<KeyRevert, bool> isOwned)
         {
             UndoAction.Restore when revert.StateMachine is { } machine => $"  restore  {ResultWriter.Text(machine)}  (a state machine)",
             _ when revert.StateMachine is not null => $"  skip     {key}  (part of a state machine)",
-            _ when isOwned(revert) => $"  skip     {key}  (belongs to the owner of its lease)",
+            _ when OwnerOf(revert) == KeyOwner.Service => $"  skip     {key}  (the record of a service)",
+            _ when OwnerOf(revert) is not null => $"  skip     {key}  (belongs to the owner of its lease)",
             UndoAction.Restore when before is not null => $"  restore  {key}{value}{ChangeText.LeaseNote(before)}",
             UndoAction.RestoreWithoutLease when before is not null => $"  restore  {key}{value}  (without its lease)",
             UndoAction.Delete => $"  delete   {key}{ChangeText.LeaseNote(after)}",
@@ -98,8 +104,14 @@ internal sealed class RevertTally(Func<KeyRevert, bool> isOwned)
             };
         }
 
-        if (owned > 0)
-            yield return $"{Verb("Left", "leave")} {Plural.Of(owned, "key")} with a lease alone, such as locks and registrations.";
+        if (leased > 0)
+        {
+            var kinds = isRevert ? "with a lease alone, such as locks and registrations" : "of locks alone";
+            yield return $"{Verb("Left", "leave")} {Plural.Of(leased, "key")} {kinds}.";
+        }
+
+        if (records > 0)
+            yield return $"{Verb("Left", "leave")} {Plural.Of(records, "record")} of services alone. Only a missing record is restored.";
         if (machineRestored is { } restored)
             yield return $"{Verb("Took", "take")} back the state machine '{ResultWriter.Text(restored)}', dropping all later commands.";
         foreach (var machine in machinesLeftOut)
@@ -107,4 +119,7 @@ internal sealed class RevertTally(Func<KeyRevert, bool> isOwned)
 
         string Verb(string done, string planned) => isDone ? done : $"Would {planned}";
     }
+
+    private KeyOwner? OwnerOf(KeyRevert revert) =>
+        revert.Action == UndoAction.ChangedSince ? RevertStep.OwnerOf(revert.Difference, isRevert) : null;
 }

@@ -44,6 +44,8 @@ internal sealed class UndoCommand : ClientCommand
     {
         protected override ReversalWords Words { get; } = new("undo", "Undoing", "that the revision created", "as before the revision");
 
+        protected override bool IsRevert => false;
+
         protected override string Question => $"Undo revision {request.Revision}?";
 
         protected override string ResumeAdvice => "run the same command to resume.";

@@ -9,15 +9,18 @@ namespace Lutra.Cli.Commands.Serve;
 /// <summary>The options of the server.</summary>
 internal static class ServeApi
 {
-    public static LutraServerOptions From(OptionValues values, string address, ServeTls tls, List<string> errors) =>
-        LutraServerOptions.Of(values) with
+    public static LutraServerOptions From(OptionValues values, string address, ServeTls tls, List<string> errors)
+    {
+        var options = LutraServerOptions.Of(values);
+        return options with
         {
             Address = address,
             Tls = tls.Server,
             LabDirectory = Lab(values, errors),
-            FindYamlFault = YamlSyntax.FindFault,
+            Rest = options.Rest with { FindYamlFault = YamlSyntax.FindFault },
             Auth = new() { CertificatesNameUsers = tls.Server is { ClientCertificateRequired: true }, Jwt = Jwt(values, errors) },
         };
+    }
 
     private static JwtOptions? Jwt(OptionValues values, List<string> errors)
     {

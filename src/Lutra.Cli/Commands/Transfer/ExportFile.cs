@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Lutra.Abstractions.Text;
-using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Settings.Copies;
 
@@ -16,17 +15,18 @@ internal static class ExportFile
     /// <param name="point">Such as "at revision 42".</param>
     public static void Report(Exporter exporter, string point)
     {
-        var leftOut = Plural.Of(exporter.LeftOut, "key of a lock or of an ended lease", "keys of locks or of ended leases");
-        ErrorOutput.Hint($"{Plural.Of(exporter.Written, "key")} {point}{(exporter.LeftOut > 0 ? $", without {leftOut}" : "")}.");
+        foreach (var note in exporter.Notes)
+            ErrorOutput.Note(note);
+        ErrorOutput.Hint($"{Plural.Of(exporter.Written, "key")} {point}.");
     }
 
-    public static Task WriteAsync(string path, Func<TextWriter, Task> write)
+    public static Task WriteAsync(string path, Func<Stream, Task> write)
     {
         if (path.EndsWith('/'))
             ErrorOutput.Note($"the argument is the file to write. For a folder of keys, use --prefix {ShellWord.Quote(path)}");
         return WriteBytesAsync(path, async stream =>
         {
-            var output = new StreamWriter(stream, TextFormat.Utf8, BufferBytes, leaveOpen: true);
+            var output = new BufferedStream(stream, BufferBytes);
             await write(output);
             await output.FlushAsync();
         });

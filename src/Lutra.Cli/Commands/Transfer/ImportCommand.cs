@@ -5,6 +5,7 @@ using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Settings.Copies;
+using Lutra.Settings.Review;
 using Microsoft.AspNetCore.WebUtilities;
 
 namespace Lutra.Cli.Commands.Transfer;
@@ -84,7 +85,7 @@ internal sealed class ImportCommand : ClientCommand
     private async Task<ExitCode> ImportAsync(ILutraClient client, Stream input, ParseResult parsed, CancellationToken cancellationToken)
     {
         var (first, allowed, isOnlyMissing) = (parsed.GetValue(from), allow.Of(parsed), parsed.GetValue(onlyMissing));
-        var review = new ImportReview(client, isWhole: first == 1);
+        var review = new ChangeReview(ChangeSource.Copy, YamlSyntax.FindFault);
         var plan = await PassAsync("check", review);
         if (!isOnlyMissing && plan.Differing.Sentence("The store has other values for these keys") is { } differing)
         {
@@ -93,19 +94,20 @@ internal sealed class ImportCommand : ClientCommand
             return ExitCode.CompareFailed;
         }
 
-        // Missing keys are data that is being restored.
-        if (!isOnlyMissing)
-            (await review.FinishAsync(cancellationToken)).Require(allowed, AllowOption.Advice);
+        review.Require(allowed, AllowOption.Advice);
         if (confirmation.IsDryRun(parsed))
             return Report(plan, "Would write ", isOnlyMissing);
         input.Position = 0;
         return Report(await PassAsync("import", reviewing: null), "", isOnlyMissing);
 
-        async Task<ImportPass> PassAsync(string activity, ImportReview? reviewing)
+        async Task<ImportPass> PassAsync(string activity, ChangeReview? reviewing)
         {
             var reader = new ImportReader(await InputFile.ReadTextAsync(input, cancellationToken));
             var source = parsed.GetRequiredValue(file) is not "-" and var path ? path : "Standard input";
-            var pass = new ImportPass(client, source, parsed.GetValue(overwrite), reviewing);
+            var pass = new ImportPass(client, source, parsed.GetValue(overwrite), reviewing)
+            {
+                ChecksWrites = reviewing is not null && !confirmation.IsDryRun(parsed),
+            };
 
             // The length of a pipe is known only after the first pass.
             var length = input is FileBufferingReadStream && reviewing is not null ? 0 : input.Length;
@@ -124,6 +126,6 @@ internal sealed class ImportCommand : ClientCommand
         var existing = pass.Equal + pass.Leased.Count + pass.Differing.Count is > 0 and var kept ? $", not counting {kept} that exist" : "";
         ErrorOutput.Hint($"{verb}{Plural.Of(pass.Created + pass.Replaced, "key")}{replacing}{existing}.");
         var skips = !isOnlyMissing && pass.Leased.Count + pass.Differing.Count > 0;
-        return skips || pass.Filter.HasStateMachines ? ExitCode.CompareFailed : ExitCode.Ok;
+        return skips || pass.Filter.HasLeftOutData ? ExitCode.CompareFailed : ExitCode.Ok;
     }
 }

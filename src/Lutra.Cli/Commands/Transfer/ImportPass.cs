@@ -1,13 +1,15 @@
 using Lutra.Cli.Input;
 using Lutra.Recipes.History;
 using Lutra.Settings.Copies;
+using Lutra.Settings.Documents;
+using Lutra.Settings.Review;
 
 namespace Lutra.Cli.Commands.Transfer;
 
 /// <summary>One reading of an import's file. It compares the keys with the store in batches, and reviews or writes them.</summary>
 /// <param name="overwrites">Whether it replaces the values that differ.</param>
 /// <param name="review">Null: it writes.</param>
-internal sealed class ImportPass(ILutraClient client, string source, bool overwrites, ImportReview? review)
+internal sealed class ImportPass(ILutraClient client, string source, bool overwrites, ChangeReview? review)
 {
     public const string LeasedNote = "Keys with a lease keep their owner's value";
 
@@ -25,6 +27,7 @@ internal sealed class ImportPass(ILutraClient client, string source, bool overwr
     // The keys that differ, unless a later line has their stored value.
     private readonly HashSet<string> undecided = new(StringComparer.Ordinal);
     private long batchBytes;
+    private ImportLine? largest;
 
     // A large batch saves round trips, but is only for new keys that do not expire. Stored values may be large or busy, and a lease could
     // end while the batch is being sent.
@@ -39,6 +42,9 @@ internal sealed class ImportPass(ILutraClient client, string source, bool overwr
         Differing,
     }
 
+    /// <summary>Whether it asks the store if it would accept the writes. A dry run needs no permission for that.</summary>
+    public bool ChecksWrites { get; init; }
+
     public ImportFilter Filter { get; } = new();
 
     public long Created { get; private set; }
@@ -48,10 +54,10 @@ internal sealed class ImportPass(ILutraClient client, string source, bool overwr
     public long Equal { get; private set; }
 
     /// <summary>The stored keys that keep another value, because they have a lease.</summary>
-    public KeyCount Leased { get; } = new();
+    public KeyNames Leased { get; } = new();
 
     /// <summary>The stored keys that keep another value, because it does not overwrite.</summary>
-    public KeyCount Differing { get; } = new();
+    public KeyNames Differing { get; } = new();
 
     /// <param name="first">The line to begin with.</param>
     /// <param name="moved">Called after each batch.</param>
@@ -82,13 +88,15 @@ internal sealed class ImportPass(ILutraClient client, string source, bool overwr
             }
 
             await FlushAsync(cancellationToken);
+            if (ChecksWrites && largest is not null)
+                await CheckSizeAsync(largest, cancellationToken);
             foreach (var name in undecided)
                 Differing.Add(Convert.FromHexString(name));
             return this;
         }
         catch (ImportException fault)
         {
-            var advice = Created + Equal + batch.Count == 0 ? $" {FileKind.SettingsAdvice}" : "";
+            var advice = Created + Replaced + Equal + batch.Count == 0 ? $" {FileKind.SettingsAdvice}" : "";
             throw new LutraException(
                 LutraError.InvalidArgument,
                 $"{source}: Line {fault.Line} cannot be imported: {fault.Message}. {Progress()}{advice}",
@@ -101,6 +109,20 @@ internal sealed class ImportPass(ILutraClient client, string source, bool overwr
 
         string Progress() => review is not null ? "Nothing was imported."
             : $"The lines before {next} were imported: {(reader.HasList ? "import the file again" : $"continue with --from-line {next}")}.";
+    }
+
+    private static long SizeOf(ImportLine? line) => line is null ? 0 : line.Put.Key.Length + line.Put.Value.Length;
+
+    private async Task CheckSizeAsync(ImportLine line, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await ImportedKey.CheckSizeAsync(client, line.Put, cancellationToken);
+        }
+        catch (LutraException refused) when (refused.Error == LutraError.TooLarge)
+        {
+            throw new ImportException(line.Line, refused.Message.TrimEnd('.'));
+        }
     }
 
     private async Task FlushAsync(CancellationToken cancellationToken)
@@ -130,10 +152,18 @@ internal sealed class ImportPass(ILutraClient client, string source, bool overwr
 
     private async Task FlushSmallAsync(ImportLine[] lines, CancellationToken cancellationToken)
     {
-        for (var attempts = 1; !await TryFlushAsync(lines, cancellationToken); attempts++)
+        try
         {
-            if (attempts == AttemptsMax)
-                throw new LutraException(LutraError.Overloaded, "Others keep changing the keys that are being imported.");
+            for (var attempts = 1; !await TryFlushAsync(lines, cancellationToken); attempts++)
+            {
+                if (attempts == AttemptsMax)
+                    throw new LutraException(LutraError.Overloaded, "Others keep changing the keys that are being imported.");
+            }
+        }
+        catch (LutraException refused) when (refused.Error == LutraError.TooLarge && lines.Length > 1)
+        {
+            await FlushSmallAsync(lines[..(lines.Length / 2)], cancellationToken);
+            await FlushSmallAsync(lines[(lines.Length / 2)..], cancellationToken);
         }
     }
 
@@ -153,6 +183,8 @@ internal sealed class ImportPass(ILutraClient client, string source, bool overwr
             .. steps.Where(step => step.Outcome is Outcome.Created or Outcome.Replaced)
                 .Select(step => ImportedKey.Of(step.Line, step.Old?.ModRevision.Value ?? 0)),
         ];
+        if (ChecksWrites && writes.Length > 0)
+            await ImportedKey.CheckPermissionsAsync(client, writes, cancellationToken);
         if (review is null && writes.Length > 0)
         {
             if (await ImportedKey.TryWriteAsync(client, writes, cancellationToken) is not { } revision)
@@ -174,8 +206,10 @@ internal sealed class ImportPass(ILutraClient client, string source, bool overwr
 
     private void Count(ImportLine line, KeyValue? stored, Outcome outcome)
     {
-        var isWrite = outcome is Outcome.Created or Outcome.Replaced;
-        review?.Add(stored, isWrite ? new KeyValue(line.Put.Key, line.Put.Value, default, default, Version: 1) : null, line.Line);
+        if (outcome == Outcome.Replaced)
+            review?.AddReplacement(stored!, line.Put.Value, line.Line);
+        if (outcome is Outcome.Created or Outcome.Replaced && SizeOf(line) > SizeOf(largest))
+            largest = line;
         var name = Convert.ToHexString(line.Put.Key.Span);
         undecided.Remove(name);
         if (outcome == Outcome.Created)

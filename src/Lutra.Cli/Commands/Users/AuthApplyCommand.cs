@@ -17,7 +17,7 @@ internal sealed class AuthApplyCommand : ClientCommand
     private readonly Argument<string> file = new("file") { Description = "A YAML or JSON file; - is standard input" };
     private readonly Option<bool> prune = new("--prune")
     {
-        Description = "Also delete the accounts, bindings and quotas that the file lacks, except root. With =false: keep the users",
+        Description = "Also delete the accounts, bindings and quotas that the file lacks, except root. With =false: keep them",
     };
 
     private readonly Confirmation confirmation = new("Show the whole difference");
@@ -41,13 +41,12 @@ internal sealed class AuthApplyCommand : ClientCommand
         // Nothing is shortened, because that could hide a permission.
         var text = writer.IsJson ? Console.Error : Console.Out;
         ChangePreview.Write(text, plan.Changes.Select(PreviewOf), plan.Unchanged, isWhole: true);
-        if (accounts.Users is not null && parsed.GetResult(prune) is not { Implicit: false }
-            && plan.Kept.Where(name => name.StartsWith("user ", StringComparison.Ordinal)).ToArray() is [_, ..] unlisted)
+        if (parsed.GetResult(prune) is not { Implicit: false } && Array.FindAll(plan.Kept, HasList) is [_, ..] unlisted)
         {
             throw new LutraException(
                 LutraError.InvalidArgument,
-                $"The file's list of users lacks {SettingNames.QuoteFirst(unlisted)}. Nothing was changed. To delete everything that the "
-                + "file lacks, add --prune. To let these users keep their access, add --prune=false.");
+                $"The file's lists lack {SettingNames.QuoteFirst(unlisted)}. Nothing was changed. To delete everything that the "
+                + "file lacks, add --prune. To keep it, with the access that it gives, add --prune=false.");
         }
 
         if (plan.Kept is [var first, .. var rest])
@@ -78,6 +77,16 @@ internal sealed class AuthApplyCommand : ClientCommand
         if (writer.IsJson)
             ResultWriter.Json(JsonSerializer.SerializeToNode(plan, AccountsJson.Lenient.AppliedAccounts)!);
         return ExitCode.Ok;
+
+        // A quota gives no access.
+        bool HasList(string kept) => kept.Split(' ')[0] switch
+        {
+            "user" => accounts.Users is not null,
+            "role" => accounts.Roles is not null,
+            "issuer" => accounts.Issuers is not null,
+            "binding" => accounts.Bindings is not null,
+            _ => false,
+        };
 
         ValueTask<AppliedAccounts> PutAsync(CallSafety safety, string query) => remote.CallRestAsync(
             safety,

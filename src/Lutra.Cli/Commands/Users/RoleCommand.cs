@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Lutra.Abstractions.Keys;
 using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
@@ -69,11 +70,11 @@ internal sealed class RoleGrantCommand : PermissionCommand
     protected override async Task CheckAsync(
         ILutraClient client, ParseResult parsed, AuthChange change, CancellationToken cancellationToken)
     {
-        if (beyondFolder.GuardOf(parsed, PrefixOf(parsed)) is not { } guard || change is not GrantPermission(var name, var wanted))
+        if (PrefixOf(parsed) is not { } prefix || KeyFolder.Of(prefix) == prefix || change is not GrantPermission(var name, var wanted))
             return;
         var granted = (await client.Users.RoleAsync(name, cancellationToken)).Permissions;
         if (!granted.Any(each => each.Range == wanted.Range && (each.Kind == wanted.Kind || each.Kind == PermissionKind.ReadWrite)))
-            guard.CheckGrant();
+            beyondFolder.Check(parsed, prefix);
     }
 
     protected override AuthChange ChangeOf(ParseResult parsed)

@@ -1,4 +1,4 @@
-using Lutra.Abstractions.Keys;
+using Lutra.Abstractions.History;
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.History;
 using Lutra.Keyspace.Model;
@@ -39,7 +39,7 @@ internal sealed class CallerHistory(RequestPath path, ILutraClient store, Func<I
         {
             var page = cursor.ToPage();
             path.Record?.Add("history", request.Range);
-            var steps = StateMachineKeys.LeaveOut(page.Items.Select(static item => item.Step));
+            var steps = RevertStep.LeaveOutMachines(page.Items.Select(static item => item.Step));
             if (!request.DryRun)
                 await new RevertWriter(store, request.DropEndedLeases).WriteAsync(steps, cancellationToken).ConfigureAwait(false);
             var items = page.Items.Zip(
@@ -61,7 +61,7 @@ internal sealed class CallerHistory(RequestPath path, ILutraClient store, Func<I
         async cursor =>
         {
             var page = cursor.ToPage();
-            var steps = StateMachineKeys.LeaveOut(page.Items);
+            var steps = RevertStep.LeaveOutMachines(page.Items);
             if (!request.DryRun)
                 await new RevertWriter(store, request.DropEndedLeases).WriteAsync(steps, cancellationToken).ConfigureAwait(false);
             var reverted = new HistoryPage<KeyRevert>(

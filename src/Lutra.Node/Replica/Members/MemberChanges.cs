@@ -154,7 +154,7 @@ internal sealed class MemberChanges(
         if (raft.Role == RoleName.Leader && raft.Term == change.Position.Term)
         {
             if (!raft.IsTransferring)
-                End(change, MemberChangeOutcome.Refuse(LutraError.ChangeRefused, "The leadership transfer timed out after one election timeout. This node is still the leader. Check the target with 'lutra status' and try again."));
+                End(change, MemberChangeOutcome.Refuse(LutraError.ChangeRefused, "The leadership transfer timed out after one election timeout. The old one is still the leader. Check the target with 'lutra status' and try again."));
         }
         else if (raft.Leader is { } leader)
         {

@@ -56,14 +56,15 @@ internal static class ConfigRoutes
 
     private static async Task PutAsync(RestCall call)
     {
-        var query = call.ParseQuery(["prefix", "prune", "dry_run", "allow"]);
+        var query = call.ParseQuery(["prefix", "prune", "dry_run", "allow", "whole_lists"]);
         using var documents = new DocumentCall(call, query);
-        await ApplyAsync(call, documents, query.Flag("prune"), query.Flag("dry_run"), MistakeNames.Parse(query.Text("allow")));
+        await ApplyAsync(call, documents, query);
         await documents.SendAsync();
     }
 
-    private static async Task ApplyAsync(RestCall call, DocumentCall documents, bool prunes, bool isDryRun, SettingsMistakes allowed)
+    private static async Task ApplyAsync(RestCall call, DocumentCall documents, QueryParameters query)
     {
+        var (prunes, isDryRun, allowed) = (query.Flag("prune"), query.Flag("dry_run"), MistakeNames.Parse(query.Text("allow")));
         var precondition = call.Preconditions();
         var document = await documents.ReadBodyAsync();
         var rounds = call.WriteOptions().IdempotencyKey is null || isDryRun ? null : new DocumentRounds(call, documents, prunes);
@@ -76,8 +77,8 @@ internal static class ConfigRoutes
                 attempts++;
             if (Matches(precondition.Match, stored) == false || Matches(precondition.NoneMatch, stored) == true)
                 throw new RefusedException(Changed);
-            var plan = new SettingsPlan(stored, document, prunes);
-            plan.Review.Require(allowed, static kinds => $"add the parameter allow={MistakeNames.Of(kinds)}");
+            var plan = new SettingsPlan(stored, document, prunes, call.Api.Options.FindYamlFault, query.Flag("whole_lists"));
+            plan.Review.Require(allowed, static kinds => $"add the parameter allow={MistakeNames.Of(kinds)}", "add the parameter prune");
             var after = isDryRun ? stored
                 : rounds is null ? await plan.WriteAsync(call.Node, call.Aborted)
                 : await plan.TryWriteAsync(call.Node, stored, rounds.Write, call.Aborted);

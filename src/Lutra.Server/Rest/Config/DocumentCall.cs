@@ -27,6 +27,7 @@ internal sealed class DocumentCall(RestCall call, QueryParameters query) : IDisp
 
     private readonly string prefix = KeyFolder.Of(call.PrefixInPath("The prefix", query.Bytes("prefix", "prefix_base64")));
     private Reservation? memory;
+    private SettingsDocument? document;
     private long bodyBytes;
 
     /// <summary>Write the response here, then call <see cref="SendAsync"/>.</summary>
@@ -47,7 +48,7 @@ internal sealed class DocumentCall(RestCall call, QueryParameters query) : IDisp
         // Each key repeats the names above it, so a short body may expand a lot. Turns limit how many do that at once.
         using var turn = await call.Client.TurnAsync(call.Aborted);
         BodyHash = SHA256.HashData(body);
-        var document = JsonSettings.Read(body);
+        document = JsonSettings.Read(body);
         bodyBytes = document.SizeBytes + ((long)document.Settings.Count * (Encoding.UTF8.GetByteCount(prefix) + NameBytes));
         return bodyBytes <= bytesMax
             ? document
@@ -67,7 +68,7 @@ internal sealed class DocumentCall(RestCall call, QueryParameters query) : IDisp
         }
 
         await ReserveAsync(size.Bytes + bodyBytes);
-        return await StoredSettings.ReadAsync(call.Node, prefix, options, at, call.Aborted);
+        return await StoredSettings.ReadAsync(call.Node, prefix, options, at, call.Aborted, document);
     }
 
     public async Task SendAsync()

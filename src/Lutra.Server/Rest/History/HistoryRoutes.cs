@@ -1,3 +1,4 @@
+using Lutra.Abstractions.History;
 using Lutra.Protocol.History;
 using Lutra.Protocol.Json;
 using Lutra.Server.Calls.Auth;
@@ -35,7 +36,8 @@ internal static class HistoryRoutes
         var to = await RevisionParameter.ReadAsync(call, query, "to_revision", "to_time");
         using var response = new PageResponse(call);
         var page = await response.History.ReadPageAsync(asked with { From = query.Has("from_time") ? from.Next : from, To = to }, query.Consistency(), call.Aborted);
-        await SendAsync(response, page, change => ToReply(keysOnly ? WithoutValues(change) : change));
+        await SendAsync(response, page, change =>
+            ToReply(keysOnly ? WithoutValues(change) : change) with { Owner = OwnerOf(change.Difference, isRevert: false) });
     }
 
     private static async Task DiffAsync(RestCall call)
@@ -75,8 +77,12 @@ internal static class HistoryRoutes
         using var response = new PageResponse(call);
         var page = await response.History.UndoPageAsync(request, call.Aborted);
         call.SetRevision(page.Revision);
-        await SendAsync(response, page, static undo =>
-            ToReply(undo.Change) with { Undo = HistoryNames.UndoActions[(int)undo.Action], StateMachine = undo.StateMachine });
+        await SendAsync(response, page, static undo => ToReply(undo.Change) with
+        {
+            Undo = HistoryNames.UndoActions[(int)undo.Action],
+            StateMachine = undo.StateMachine,
+            Owner = OwnerOf(undo.Change.Difference, isRevert: false),
+        });
     }
 
     private static async Task RevertAsync(RestCall call)
@@ -97,9 +103,16 @@ internal static class HistoryRoutes
         };
         using var response = new PageResponse(call);
         var page = await response.History.RevertPageAsync(request, call.Aborted);
-        await SendAsync(response, to, page, static one =>
-            ToReply(one.Difference) with { Action = HistoryNames.UndoActions[(int)one.Action], StateMachine = one.StateMachine });
+        await SendAsync(response, to, page, static one => ToReply(one.Difference) with
+        {
+            Action = HistoryNames.UndoActions[(int)one.Action],
+            StateMachine = one.StateMachine,
+            Owner = OwnerOf(one.Difference, isRevert: true),
+        });
     }
+
+    private static string? OwnerOf(KeyDifference difference, bool isRevert) =>
+        RevertStep.OwnerOf(difference, isRevert) is { } owner ? HistoryNames.Owners[(int)owner] : null;
 
     private static QueryParameters QueryOfWrite(RestCall call, string[] known)
     {

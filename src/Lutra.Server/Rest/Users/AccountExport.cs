@@ -1,3 +1,4 @@
+using Lutra.Abstractions.Keys;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Model;
 
@@ -34,7 +35,8 @@ internal static class AccountExport
     {
         ({ IsSingleKey: true }, var body) => new(body.Kind) { Key = body.Key, KeyBase64 = body.KeyBase64 },
         var (keys, body) when keys == Permission.Everything => new(body.Kind, All: true),
-        var (keys, body) when keys == KeyRange.Prefix(keys.From) => new(body.Kind) { Prefix = body.From, PrefixBase64 = body.FromBase64 },
+        var (keys, body) when keys == KeyRange.Prefix(keys.From) && KeyFolder.Is(keys.From.Span) =>
+            new(body.Kind) { Prefix = body.From, PrefixBase64 = body.FromBase64 },
         var (_, body) => new(body.Kind) { From = body.From, FromBase64 = body.FromBase64, To = body.To, ToBase64 = body.ToBase64 },
     };
 }

@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using Lutra.Abstractions.Keys;
+using Lutra.Abstractions.Text;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Layout;
@@ -87,7 +89,7 @@ internal sealed class AccountPlan(AuthState state, AccountsBody file, bool prune
         _ => throw Invalid($"User {user.Name} needs exactly one of password_file, password_hash and no_password: true."),
     };
 
-    private static RoleAccount RoleOf(RoleEntry role)
+    private RoleAccount RoleOf(RoleEntry role)
     {
         ImmutableArray<Permission> permissions = [.. NotNull(role.Permissions).Select(entry => PermissionOf(entry, role.Name))];
         return permissions.DistinctBy(permission => permission.Range).Count() == permissions.Length
@@ -96,12 +98,21 @@ internal sealed class AccountPlan(AuthState state, AccountsBody file, bool prune
     }
 
     // An empty prefix is what a template makes of a variable that is not set.
-    private static Permission PermissionOf(PermissionEntry entry, string role)
+    private Permission PermissionOf(PermissionEntry entry, string role)
     {
         var hasKeys = entry != new PermissionEntry(entry.Kind, entry.All);
         if (hasKeys == entry.All is true || entry is { Prefix: "" } or { PrefixBase64: [] } or { From: "" } or { FromBase64: [] })
             throw Invalid($"Role {role}: a permission needs either a key, prefix or range that is not empty, or all: true.");
-        return RoleRoutes.PermissionOf(entry.Kind, hasKeys ? entry : entry with { Prefix = "" });
+        var wanted = RoleRoutes.PermissionOf(entry.Kind, hasKeys ? entry : entry with { Prefix = "" });
+        if (entry is { Prefix: null, PrefixBase64: null } || KeyFolder.Is(wanted.Range.From.Span)
+            || state.Roles.GetValueOrDefault(role)?.Permissions.Any(Includes) == true)
+            return wanted;
+        var (from, to) = (PrintableText.Of(wanted.Range.From.Span), PrintableText.Of(wanted.Range.End!.Value.Span));
+        throw Invalid($"Role {role}: the prefix '{from}' does not end in / or :, so it also covers '{from}2/key'. For the folder, write "
+            + $"prefix: '{from}/'. For all keys that begin alike, write from: '{from}' and to: '{to}'.");
+
+        bool Includes(Permission stored) =>
+            stored.Range == wanted.Range && (stored.Kind == wanted.Kind || stored.Kind == PermissionKind.ReadWrite);
     }
 
     private Issuer IssuerOf(IssuerEntry entry)

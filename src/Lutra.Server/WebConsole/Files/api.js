@@ -8,7 +8,8 @@ import { Connection } from './connection.js';
  * @typedef {{ may_write: boolean, request_bytes: number, ranges?: Permission[], writable?: Permission[] }} Caller
  *   Without ranges, all keys may be read and written.
  * @typedef {{ revision: number, create_revision: number, version: number, lease: string }} KeyBody `field` reads its key and value.
- * @typedef {{ revision: number, time?: string, user?: string, type: string, kv: KeyBody, previous?: KeyBody }} ChangeBody
+ * @typedef {{ revision: number, time?: string, user?: string, type: string, kv: KeyBody, previous?: KeyBody, owner?: string }}
+ *   ChangeBody
  *
  * @typedef {object} Request
  * @property {Query} [query]
@@ -35,6 +36,9 @@ const transferBytes = 1000;
 // A browser does not tell how far an upload has come, so it gets the time that a link of 16 kbit/s needs.
 const uploadBytesPerMilli = 2;
 
+// The date of a response has whole seconds, and is renewed once a second.
+const dateErrorMillis = 3000;
+
 // Later, an equal write is meant as a new one.
 const repeatMillis = 10 * 60_000;
 
@@ -47,6 +51,11 @@ const listeners = [];
 const timeouts = new Set();
 /** @type {{ request: string, key: string, time: number } | undefined} The last repeatable write, if its outcome is unknown. */
 let unconfirmed;
+
+let clockSkewMillis = 0;
+
+/** The time on the node's clock, by which the history is dated. */
+export const nodeTime = () => Date.now() + clockSkewMillis;
 
 /** An answer that is an error, with the text that the node gave. */
 export class Problem extends Error {
@@ -116,6 +125,8 @@ async function stream(method, path, { query = {}, body, headers = {}, signal, be
   if (typeof body === 'string')
     headers = { ...headers, 'Content-Type': 'application/json' };
   const answer = await fetch(url, { method, headers, signal, body, cache: 'no-store' });
+  const skew = Date.parse(answer.headers.get('Date') ?? '') - Date.now();
+  clockSkewMillis = Math.abs(skew) > dateErrorMillis ? skew : 0;
   if (answer.ok)
     return answer;
   const problem = await answer.json().catch(() => null);

@@ -108,7 +108,9 @@ export class ChangesPage {
     const gap = (isRestored && 'The store went back to an earlier revision here, so it may no longer have the changes below.')
       || (hasMore && 'More changes happened here. They are on the History page.')
       || (after > shown && 'The changes here have been compacted.');
-    const gaps = gap ? [{ revision: after, element: h('tr', {}, h('td', { colspan: 5, class: 'soft' }, gap)) }] : [];
+    // When the row of a gap is dropped, the list begins after it.
+    const gapEnd = hasMore ? changes.at(-1)?.revision ?? revision : after;
+    const gaps = gap ? [{ revision: gapEnd, element: h('tr', {}, h('td', { colspan: 5, class: 'soft' }, gap)) }] : [];
     this.#rows.unshift(...changes.map(each => ({ revision: each.revision, element: renderRow(each) })), ...gaps);
     this.#since = this.#rows.splice(rowsMax + 1)[0]?.revision ?? (this.#shown === undefined ? shown : this.#since);
     this.#shown = revision;

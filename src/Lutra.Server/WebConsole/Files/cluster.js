@@ -8,8 +8,8 @@ import { addMember, changeMember } from './members.js';
 
 const refreshMillis = 2000;
 
-// A node waits a second for the others, so one that takes longer hangs.
-const patienceMillis = 3000;
+// A node waits up to four seconds for the others, so one that takes much longer hangs.
+const patienceMillis = 8000;
 const sampleMillis = 5000;
 
 export class ClusterPage {
@@ -148,10 +148,10 @@ function join(reports, name, merge) {
   return [...slots.keys()].sort((a, b) => a - b).map(slot => [slot * sampleMillis, slots.get(slot).length > 0 ? merge(slots.get(slot)) : null]);
 }
 
-const downloadSnapshot = () => withProgress(async report => {
+const downloadSnapshot = () => withProgress(async (report, signal) => {
   report('Downloading a snapshot …');
   const onProgress = bytes => report(`Downloading a snapshot: ${size(bytes)} …`);
-  const { parts, headers } = await receive('GET', 'snapshot', { onProgress });
+  const { parts, headers } = await receive('GET', 'snapshot', { onProgress, signal });
   const name = /filename="([^"]+)"/.exec(headers.get('Content-Disposition') ?? '')?.[1] ?? 'lutra.snapshot';
   download(name, new Blob(parts));
   tell(`${name} was downloaded. "lutra snapshot inspect" checks it, "lutra snapshot restore" restores it.`);

@@ -139,8 +139,10 @@ async function previewCopy(verb, pair, onlyMissing) {
  */
 async function undoCopy(revision, names, isFolder) {
   const end = names[0].findIndex((byte, at) => names.some(name => name[at] !== byte));
+  const common = end < 0 ? names[0] : names[0].subarray(0, end);
+  const folder = common.subarray(0, common.findLastIndex(byte => '/:'.includes(String.fromCharCode(byte))) + 1);
   try {
-    await undo(revision, end === 0 ? {} : { prefix_base64: toUrl(end < 0 ? names[0] : names[0].subarray(0, end)) });
+    await undo(revision, folder.length === 0 ? {} : { prefix_base64: toUrl(folder) });
   } catch (fault) {
     if (!isProblem(fault, 'denied'))
       throw fault;
@@ -156,7 +158,8 @@ async function compare(pair) {
   /** @type {ChangeList} */
   const list = await call('GET', 'console/compare', { query: queryOf(pair), patienceMillis: comparePatienceMillis });
   const [from, to] = [pair.from, pair.to].map(show);
-  if (!pair.isFolder && list.deleted > 0)
+  const isMissing = async () => (await get('keys', { prefix_base64: toUrl(pair.to), count_only: true })).count === 0;
+  if (list.deleted > 0 && (!pair.isFolder || await isMissing()))
     throw new Error(`${to} does not exist.`);
   const summary = `${count(list.changed)} different, ${count(list.deleted)} only in ${from}, ${count(list.created)} only in ${to}`;
   return {

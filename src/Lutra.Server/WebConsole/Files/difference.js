@@ -8,7 +8,8 @@ import { concealed, isSecret, isSecretName, partlyConcealed } from './secrets.js
 
 /**
  * @import { Bytes } from './bytes.js'
- * @typedef {{ key: Bytes, before?: Bytes, after?: Bytes, name?: string }} Change A value is absent where the key does not exist.
+ * @typedef {{ key: Bytes, before?: Bytes, after?: Bytes, name?: string, note?: string }} Change
+ *   A value is absent where the key does not exist.
  * @typedef {{ kind: 'Same' | 'Changed' | 'Gap', text: string }} Part
  * @typedef {{ sign: ' ' | '-' | '+', number: number, parts: Part[] }} Line
  * @typedef {{ hunks: Line[][], notes: string[], removed: number, added: number, is_cut: boolean }} Difference
@@ -81,10 +82,15 @@ export const renderChange = (change, { isRevealed = false, isDetailed = false } 
 /**
  * A table of changes, for a preview.
  * @param {Change[]} changes
+ * @param {{ total: number, read: () => Promise<void> }} [rest] For a list that is read on demand: `read` adds to the changes.
  */
-export function renderChanges(changes, prefixLength = 0, labels = { created: 'created', changed: 'changed', deleted: 'deleted' }) {
+export function renderChanges(changes, prefixLength = 0, labels = { created: 'created', changed: 'changed', deleted: 'deleted' }, rest) {
   const rows = h('tbody', {});
-  const more = actionButton('', showMore, 'more');
+  const more = actionButton('', async () => {
+    if (rows.children.length === changes.length)
+      await rest?.read();
+    showMore();
+  }, 'more');
   showMore();
   const headings = ['Change', 'Key', 'Value'].map(name => h('th', { scope: 'col' }, name));
   return h('div', { class: 'wide', tabindex: 0, role: 'region', 'aria-label': 'Differences' },
@@ -93,10 +99,12 @@ export function renderChanges(changes, prefixLength = 0, labels = { created: 'cr
   function showMore() {
     rows.append(...changes.slice(rows.children.length, rows.children.length + rowsAtOnce).map(each => h('tr', {},
       h('td', {}, h('span', { class: `kind ${kindOf(each)}` }, labels[kindOf(each)])),
-      h('td', { class: 'name' }, h('bdi', {}, each.name || show(each.key.subarray(prefixLength)) || show(each.key))),
+      h('td', { class: 'name' }, h('bdi', {}, each.name || show(each.key.subarray(prefixLength)) || show(each.key)),
+        each.note && h('div', {}, h('small', {}, h('bdi', {}, each.note)))),
       h('td', { class: 'change' }, renderChange(each, { isDetailed: changes.length <= detailedRowsMax })))));
-    more.hidden = rows.children.length === changes.length;
-    more.textContent = `Show more of the ${counted(changes.length, 'key')}`;
+    const total = rest?.total ?? changes.length;
+    more.hidden = rows.children.length >= total;
+    more.textContent = `Show more of the ${counted(total, 'key')}`;
   }
 }
 

@@ -123,22 +123,31 @@ export const clearMessages = () => document.getElementById('messages').replaceCh
 /** Removes the failures of earlier actions, which could be taken for those of the key that is shown next. */
 export const clearFailures = () => document.querySelectorAll('#messages .failed').forEach(message => message.remove());
 
+const running = new Set();
+
 /**
- * Shows what long work reports, until it ends.
- * @type {<Result>(work: (report: (text: string) => void) => Promise<Result>) => Promise<Result>}
+ * Shows what long work reports, until it ends or the user cancels it.
+ * @type {<Result>(work: (report: (text: string) => void, signal: AbortSignal) => Promise<Result>) => Promise<Result>}
  */
 export async function withProgress(work) {
-  const message = h('p', { class: 'message' });
+  const cancelling = new AbortController();
+  const state = h('span');
+  const message = h('p', { class: 'message' }, state, ' ', actionButton('Stop', () => cancelling.abort()));
+  running.add(cancelling);
   try {
     return await work(text => {
-      message.textContent = text;
+      state.textContent = text;
       if (!message.isConnected)
         document.getElementById('messages').append(message);
-    });
+    }, cancelling.signal);
   } finally {
+    running.delete(cancelling);
     message.remove();
   }
 }
+
+/** Ends all long work, so that nothing reaches a browser whose user has signed out. */
+export const cancelProgress = () => running.forEach(cancelling => cancelling.abort());
 
 /** Runs an action of the user, and says what went wrong. Returns whether it succeeded. */
 export async function attempt(action) {

@@ -5,13 +5,14 @@ import { encode, toBase64 } from './bytes.js';
 import { describeChanges, renderChanges } from './difference.js';
 import { ask, tell } from './dom.js';
 import { counted } from './format.js';
-import { documentOf, merge } from './merge.js';
+import { contentOf, documentOf, merge } from './merge.js';
 import { confirmMistakes, kindsOf, planDocument, tagOf } from './review.js';
 
 /**
  * @import { Change } from './difference.js'
  * @import { Settings } from './merge.js'
  * @typedef {{ text: string, tag: string }} Document
+ * @typedef {{ name: string, theirs: string, changes: Change[] }} Conflict A key or a list, with what the draft would do to it.
  */
 
 const attemptsMax = 5;
@@ -30,7 +31,7 @@ const fingerprintOf = changes => JSON.stringify(changes.map(({ key, before, afte
   [key, before, after].map(bytes => bytes && toBase64(bytes))));
 
 export class Draft {
-  /** @type {Map<string, { theirs?: string, keepsMine: boolean }>} The user's choices, each for the value that they were shown. */
+  /** @type {Map<string, { theirs: string, keepsMine: boolean }>} The user's choices, each for the value that they were shown. */
   #choices = new Map();
 
   /**
@@ -74,7 +75,7 @@ export class Draft {
       content: renderChanges(changes, encode(this.prefix).length),
       button: 'Save',
       action: async () => {
-        const query = { prefix: this.prefix, prune: true, allow: kindsOf(mistakes) };
+        const query = { prefix: this.prefix, prune: true, whole_lists: true, allow: kindsOf(mistakes) };
         for (let attempt = 0; attempt < attemptsMax; attempt++) {
           saved = await call('PUT', 'config/', { body: plan.body, query, headers: { 'If-Match': plan.tag }, isRepeatable: true })
             .catch(fault => fault.status === 412 ? undefined : Promise.reject(fault));
@@ -96,7 +97,7 @@ export class Draft {
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
       const current = await readDocument(this.prefix, this.signal);
       const { body, conflicts } = current.tag === this.base.tag ? { body: this.text, conflicts: [] } : await this.#join(current.text);
-      const plan = await planDocument(this.prefix, body, { prune: true, isEdit: true, signal: this.signal });
+      const plan = await planDocument(this.prefix, body, { prune: true, isDraft: true, signal: this.signal });
       if (plan.tag === current.tag)
         return { ...plan, body, conflicts };
     }
@@ -108,34 +109,36 @@ export class Draft {
     /** @type {Settings[]} */
     const [draft, base, current] = await Promise.all([this.text, this.base.text, text].map(async body => new Map(Object.entries(
       await call('POST', 'console/settings', { query: { prefix: this.prefix }, body, isRead: true, signal: this.signal })))));
-    /** @type {{ path: string, mine?: string, theirs?: string }[]} */
+    /** @type {Conflict[]} */
     const conflicts = [];
-    const merged = merge(base, draft, current, path => {
-      const choice = this.#choices.get(path);
-      if (choice && choice.theirs === current.get(path))
+    const bytesOf = (/** @type {string | undefined} */ value) => value === undefined ? undefined : encode(value);
+    const merged = merge(base, draft, current, (name, paths) => {
+      const theirs = contentOf(current, paths);
+      const choice = this.#choices.get(name);
+      if (choice?.theirs === theirs)
         return choice.keepsMine;
-      conflicts.push({ path, mine: draft.get(path), theirs: current.get(path) });
+      const changes = paths.filter(path => draft.get(path) !== current.get(path))
+        .map(path => ({ key: encode(this.prefix + path), before: bytesOf(current.get(path)), after: bytesOf(draft.get(path)) }));
+      conflicts.push({ name, theirs, changes });
       return false;
     });
     return { body: documentOf(merged), conflicts };
   }
 
-  /** @param {{ path: string, mine?: string, theirs?: string }[]} conflicts */
+  /** @param {Conflict[]} conflicts */
   #resolve(conflicts) {
-    const bytesOf = (/** @type {string | undefined} */ value) => value === undefined ? undefined : encode(value);
-    const changes = conflicts.map(each =>
-      ({ key: encode(this.prefix + each.path), before: bytesOf(each.theirs), after: bytesOf(each.mine) }));
+    const changes = conflicts.flatMap(each => each.changes);
     const options = [['', 'Choose'], ['theirs', 'Leave them as they are now'], ['mine', 'Overwrite them with my draft']];
     return ask({
-      title: `Someone else changed ${counted(conflicts.length, 'key')} that you edited`,
+      title: `Someone else changed ${counted(conflicts.length, 'key or list', 'keys or lists')} that you edited`,
       text: [
-        'This is what your draft would do to them.',
+        'This is what your draft would do to them. A list is kept or overwritten as a whole.',
         changes.some(each => !each.before) && 'A key that was deleted or has expired would be created again, without a lease.',
       ],
       content: renderChanges(changes, encode(this.prefix).length),
       fields: [{ name: 'whose', label: 'These keys', options, required: true }],
       button: 'Next',
-      action: ({ whose }) => conflicts.forEach(({ path, theirs }) => this.#choices.set(path, { theirs, keepsMine: whose === 'mine' })),
+      action: ({ whose }) => conflicts.forEach(({ name, theirs }) => this.#choices.set(name, { theirs, keepsMine: whose === 'mine' })),
     });
   }
 }

@@ -36,7 +36,7 @@ export function* piecesOf(bytes, bytesMax) {
 }
 
 /**
- * The keys of an exported document, in which every value is a string. The node reads all other documents.
+ * The keys of a large document in which every value is a string. The node reads all other documents.
  * @param {string} prefix
  * @param {string} text
  */

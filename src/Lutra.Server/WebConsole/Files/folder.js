@@ -63,8 +63,7 @@ export class FolderPane {
       this.notice,
       h('div', { class: 'content' }, h('div', { class: 'editor' },
         h('div', { class: 'tools' }, this.state,
-          actionButton('Export', () => exportFolder(prefix, 'document'), 'quiet'),
-          actionButton('Export as lines', () => exportFolder(prefix, 'lines'), 'quiet'),
+          actionButton('Export', () => exportFolder(prefix), 'quiet'),
           this.mayWrite && fileButton('Import', file => this.#import(file))),
         this.value)),
       this.fault, this.buttons);

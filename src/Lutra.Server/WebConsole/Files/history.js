@@ -7,7 +7,6 @@ import { encode, field, fromBase64, show, toUrl } from './bytes.js';
 import { changeOf, renderChange, renderChanges } from './difference.js';
 import { actionButton, ask, attempt, h, update } from './dom.js';
 import { count, counted, dateAndTime, parseLocalTime } from './format.js';
-import { isLockEntry } from './locks.js';
 import { RangeChooser } from './ranges.js';
 import { renameOf } from './renames.js';
 import { revert, revertFrom, undo } from './revert.js';
@@ -131,6 +130,8 @@ export class HistoryPage {
       end.replaceChildren('Reading …');
       try {
         const [from, to] = [view.from && timeOf(this.from), timeOf(this.to)];
+        if (from && to && from > to)
+          throw new Error('The first time is later than the second.');
         batches ??= view.read({ range, from, to, signal, button, showsLocks: this.locks.checked || Boolean(this.key) });
         const { done, value } = await batches.next();
         // A time means the end of its second.
@@ -140,7 +141,8 @@ export class HistoryPage {
           value.action && h('p', {}, value.action));
         rows.append(...value.rows);
         table.hidden = rows.children.length === 0;
-        end.replaceChildren(done ? [table.hidden && !value.isIncomplete && view.empty, value.note].filter(Boolean).join(' ') : h('button', { class: 'more', onclick: more }, 'Show more'));
+        const last = [table.hidden && !value.isIncomplete && (value.empty || view.empty), value.note].filter(Boolean).join(' ');
+        end.replaceChildren(done ? last : h('button', { class: 'more', onclick: more }, 'Show more'));
       } catch (fault) {
         end.replaceChildren(h('span', { class: 'fault' }, fault.message));
       }
@@ -179,15 +181,22 @@ const kindCell = (kind, text = kind) => h('td', {}, h('span', { class: `kind ${k
 async function* readChanges({ range, from, to, signal, button, showsLocks }) {
   let query = { ...range, from_time: from, to_time: to, descending: 'true' };
   const groups = [];
+  let newest;
+  let hidesLocks = false;
   const rowsOf = async (shown, oldest) => {
     const rows = [];
-    for (const group of shown)
-      rows.push(...revisionRows(group, await findRename(group, range, signal), group[0].revision > oldest && button, range));
+    for (const group of shown) {
+      const rename = await findRename(group, range, signal);
+      rows.push(...revisionRows(group, rename, group[0].revision > oldest && button, range, newest));
+    }
     return rows;
   };
   for (let pages = 1; ; pages++) {
-    const { changes, next, compact_revision: oldest } = await get('history', query, signal);
-    for (const change of changes.filter(each => showsLocks || !isLockEntry(each.type === 'put' ? each.kv : each.previous))) {
+    const { changes, next, revision, compact_revision: oldest } = await get('history', query, signal);
+    const listed = changes.filter(each => showsLocks || each.owner !== 'lock');
+    newest ??= revision;
+    hidesLocks ||= listed.length < changes.length;
+    for (const change of listed) {
       if (groups.at(-1)?.[0].revision !== change.revision)
         groups.push([]);
       groups.at(-1).push(change);
@@ -206,7 +215,7 @@ async function* readChanges({ range, from, to, signal, button, showsLocks }) {
       yield { rows: await rowsOf(groups.splice(0, groups.length - 1), oldest) };
     if (isEnd) {
       const note = oldest > 0 && !from && `The history before revision ${count(oldest)} has been compacted.`;
-      return { rows: await rowsOf(groups, oldest), note };
+      return { rows: await rowsOf(groups, oldest), note, empty: hidesLocks && 'No changes, except those of locks.' };
     }
   }
 }
@@ -240,7 +249,7 @@ const renameCells = ({ from, to, keys }, changes, showKeys) => [
   h('td', { class: 'change' }, keys > 1 ? actionButton(counted(keys, 'key'), showKeys, 'quiet')
     : preview(isSecretName(from) ? from : to, field(changes.find(each => each.type === 'put').kv, 'value')))];
 
-function revisionRows(changes, rename, button, shownRange) {
+function revisionRows(changes, rename, button, shownRange, newest) {
   const [{ revision, time, user }] = changes;
   const blank = () => h('td', { colspan: 3 });
   const showKeys = () => showRevision(revision, shownRange);
@@ -251,7 +260,8 @@ function revisionRows(changes, rename, button, shownRange) {
     own,
     h('td', { class: 'actions', 'data-revision': revision }, at === 0 && button && [
       button('Undo …', `Undo revision ${revision}`, range => undo(revision, range)),
-      button('Revert …', `Revert revision ${revision} and later ones`, range => revertFrom(revision, user, range))])));
+      button('Revert …', `Revert revision ${revision} and later ones`,
+        range => revertFrom({ revision, until: newest, user }, range))])));
   if (!rename && changes.length > keysShown) {
     const label = `and ${changes.isPartial ? 'at least ' : ''}${counted(changes.length - keysShown, 'more key')}`;
     const more = actionButton(label, showKeys, 'quiet');

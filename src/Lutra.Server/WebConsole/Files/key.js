@@ -10,7 +10,7 @@ import { actionButton, ask, clearMessages, confirmDiscard, copyButton, fill, h, 
 import { renderValue, ValueEditor } from './editor.js';
 import { count, duration, messageOf } from './format.js';
 import { leaseLink } from './leases.js';
-import { isLockEntry } from './locks.js';
+import { warnOfLocks } from './locks.js';
 import { undo } from './revert.js';
 import { confirmValue } from './review.js';
 import { isSecret, maskOf } from './secrets.js';
@@ -31,7 +31,8 @@ export async function createKey(key, text, ttl) {
   if (!await confirmValue({ key, after: encode(text) }))
     throw new Error('The key has not been created yet.');
   const lease = ttl ? await grantLease(Number(ttl)) : undefined;
-  const done = await putIfAt(key, 0, { value: text, lease });
+  const done = await putIfAt(key, 0, { value: text, lease })
+    .catch(fault => Promise.reject(isProblem(fault, 'denied') ? new Error('Your roles do not allow you to create this key.') : fault));
   if (done.succeeded)
     return;
   if (lease)
@@ -252,13 +253,15 @@ export class KeyPane {
   #renderConflict() {
     const latest = this.#latest;
     const theirs = valueOf(latest);
+    const hadLease = !latest && this.#base?.lease !== '0';
+    const gone = hadLease ? 'This key expired, or was deleted,' : 'Someone deleted this key';
     fill(this.notice, latest?.revision !== this.#base?.revision && h('div', { class: 'notice warning' },
-      h('p', {}, `Someone ${latest ? 'changed' : 'deleted'} this key while you were editing. Nothing was overwritten.`),
+      h('p', {}, `${latest ? 'Someone changed this key' : gone} while you were editing. Nothing was overwritten.`),
       latest && renderDifference({ key: this.key, before: this.editor.original, after: theirs }, this.#isRevealed),
       latest && h('details', {}, h('summary', {}, 'Their value'), renderValue(theirs)),
       h('div', { class: 'buttons' },
         actionButton('Discard mine', () => this.#takeLatest()),
-        actionButton('Overwrite theirs', () => this.#saveOver(latest)))));
+        actionButton(hadLease ? 'Save it again, without an expiry' : 'Overwrite theirs', () => this.#saveOver(latest)))));
   }
 
   /** @param {'draft' | 'versions' | null} detail */
@@ -346,7 +349,7 @@ export class KeyPane {
       text: [
         h('bdi', {}, show(this.key)),
         `Version ${count(asked.version)}${this.isChanged ? ', and your unsaved changes' : ''}`,
-        isLockEntry(asked) && 'It belongs to a lock. Its owner loses the lock, or its place in the queue.',
+        asked.lease !== '0' && await warnOfLocks(this.key, entry => entry.key === toBase64(this.key)),
       ],
       button: 'Delete',
       isDangerous: true,

@@ -6,6 +6,7 @@ import { change, connection, get, isProblem } from './api.js';
 import { fromBase64, show, urlOf } from './bytes.js';
 import { actionButton, ask, h, table, tell, update } from './dom.js';
 import { count, counted, duration } from './format.js';
+import { warnOfLocks } from './locks.js';
 
 const leasesAtOnce = 100;
 const restMillis = 3000;
@@ -18,7 +19,7 @@ export const leaseLink = lease => h('a', { href: addressOf('leases', { search: l
 
 export class LeasesPage {
   constructor(place, caller) {
-    Object.assign(this, { caller, limit: leasesAtOnce });
+    Object.assign(this, { caller, limit: leasesAtOnce, ends: new Map() });
     const onchange = () => this.follow();
     this.search = h('input', { type: 'search', 'aria-label': searchLabel, placeholder: searchLabel, spellcheck: 'false' });
     this.search.oninput = onchange;
@@ -56,13 +57,17 @@ export class LeasesPage {
     connection.follow({ signal, isTimed: true, restMillis, read, showFault: text => update(this.list, h('p', { class: 'notice' }, text)) });
   }
 
+  /** The rows may be older than the last read, because they wait while the user points at one. */
   tick() {
-    for (const cell of this.list.querySelectorAll('[data-end]'))
-      update(cell, duration((cell.dataset.end - performance.now()) / 1000));
+    for (const cell of this.list.querySelectorAll('[data-lease]')) {
+      const end = this.ends.get(cell.dataset.lease);
+      update(cell, end === undefined ? '–' : duration((end - performance.now()) / 1000));
+    }
   }
 
   render({ leases, total }, sought) {
     const headings = ['Lease', 'Remaining', 'Granted', 'Keys', ''];
+    this.ends = new Map(leases.map(({ lease, ttl }) => [lease, performance.now() + ttl * 1000]));
     update(this.total, counted(total, 'lease'));
     update(this.list,
       leases.length > 0 ? table('Leases', headings, leases.map(lease => this.renderLease(lease)))
@@ -78,7 +83,7 @@ export class LeasesPage {
     const more = total - hidden - keys.length;
     return h('tr', { 'data-key': lease },
       h('th', { scope: 'row' }, lease, h('div', {}, h('small', { title: 'As etcdctl prints it' }, hexOf(lease).padStart(16, '0')))),
-      h('td', { 'data-label': 'Remaining', 'data-end': performance.now() + ttl * 1000 }, duration(ttl)),
+      h('td', { 'data-label': 'Remaining', 'data-lease': lease }, duration(ttl)),
       h('td', { 'data-label': 'Granted' }, duration(granted)),
       h('td', {}, keys.map(renderKey), total === 0 && h('span', { class: 'soft' }, 'none'),
         more > 0 && actionButton(`and ${counted(more, 'more key')}`, () => showKeys(lease), 'quiet')),
@@ -96,7 +101,10 @@ export class LeasesPage {
     const shown = await readLease(id);
     await ask({
       title: `Revoke lease ${id}`,
-      text: shown.total > 0 ? `This deletes ${counted(shown.total, 'key')} at once.` : 'It has no keys.',
+      text: [
+        shown.total > 0 ? `This deletes ${counted(shown.total, 'key')} at once.` : 'It has no keys.',
+        await warnOfLocks(new Uint8Array(), entry => entry.lease === id),
+      ],
       content: renderKeys(shown),
       button: 'Revoke',
       isDangerous: true,

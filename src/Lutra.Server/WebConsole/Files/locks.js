@@ -2,11 +2,11 @@
 
 import { mayWriteKey } from './access.js';
 import { filterOf, keepFilters } from './address.js';
-import { connection, get, isProblem, transact } from './api.js';
+import { connection, get, isProblem, nodeTime, transact } from './api.js';
 import { field, fromBase64, show, toUrl, urlOf } from './bytes.js';
 import { actionButton, ask, h, table, tell, update } from './dom.js';
 import { clock, count, counted, duration } from './format.js';
-import { hexOf, leaseLink } from './leases.js';
+import { leaseLink } from './leases.js';
 import { isSecret, mask } from './secrets.js';
 
 const locksAtOnce = 50;
@@ -20,24 +20,21 @@ const searchLabel = 'Search by name';
 const scannedMax = 50_000;
 const scanMillis = 60_000;
 
-/** The key of a lock's holder or waiter ends with its own lease, in hexadecimal. */
-export const isLockEntry = body => BigInt(body?.lease ?? 0) !== 0n && show(field(body, 'key')).endsWith(`/${hexOf(body.lease)}`);
-
 const queueOf = key => key.subarray(0, key.lastIndexOf('/'.charCodeAt(0)) + 1);
 
 /** The name of the lock to which the key of a holder or waiter belongs. */
-export const lockOf = key => show(queueOf(key).subarray(0, -1));
+const lockOf = key => show(queueOf(key).subarray(0, -1));
 
-/** What a dialog says before it deletes the entries of these locks. */
-export function describeLocks(names) {
-  const locks = [...new Set(names)];
+/**
+ * What a dialog says before it deletes keys with a prefix, if the node finds entries of locks among them.
+ * @param {Uint8Array} prefix
+ * @param {(entry: { key: string, lease: string }) => boolean} isDeleted
+ */
+export async function warnOfLocks(prefix, isDeleted = () => true) {
+  const { entries } = await get('console/locks', { prefix_base64: toUrl(prefix) });
+  const locks = [...new Set(entries.filter(isDeleted).map(entry => lockOf(fromBase64(entry.key))))];
   return locks.length > 0 && h('strong', { class: 'fault' }, `This takes ${counted(locks.length, 'lock')} from holders and waiters: `,
     h('bdi', {}, locks.slice(0, namesShown).join(', ')), locks.length > namesShown ? ', …' : '.');
-}
-
-export async function warnOfLocks(prefix) {
-  const { entries } = await get('console/locks', { prefix_base64: toUrl(prefix) });
-  return describeLocks(entries.map(entry => lockOf(fromBase64(entry.key))));
 }
 
 export class LocksPage {
@@ -72,7 +69,7 @@ export class LocksPage {
   }
 
   async read(signal) {
-    const { revision } = await get('status', {}, signal);
+    const { revision, compact_revision: compacted } = await get('status', {}, signal);
     const isResting = this.found?.scanned > scannedMax && Date.now() - this.scannedAt < scanMillis;
     if (!this.scannedAt || (revision !== this.revision && !isResting)) {
       this.found = await get('console/locks', {}, signal);
@@ -84,7 +81,7 @@ export class LocksPage {
     }
     this.isOld = revision !== this.revision;
     for (const [, [first]] of this.matching.slice(0, this.shown))
-      await investigate(first, this.facts.get(idOf(first)), signal);
+      await investigate(first, this.facts.get(idOf(first)), compacted, signal);
     this.render();
   }
 
@@ -114,16 +111,17 @@ export class LocksPage {
   }
 
   renderQueue(name, entries) {
-    const { blocker, since, ttl, isKnown } = this.facts.get(idOf(entries[0]));
+    const { older, blocker, since, ttl, isKnown } = this.facts.get(idOf(entries[0]));
     const rows = entries.slice(0, 1 + waitersShown).map((entry, at) => {
-      const isHolder = at === 0 && !blocker && (isKnown || entry.size > 0);
-      const state = isHolder ? 'holder' : at === 0 && !blocker ? '…' : `waiter ${blocker ? at + 1 : at}`;
+      const isHolder = at === 0 && !blocker && isKnown;
+      const state = isHolder ? (older ? 'first' : 'holder') : at === 0 && !blocker ? '…' : `waiter ${blocker ? at + 1 : at}`;
       return h('tr', { 'data-key': entry.key },
         h('th', { scope: 'row' }, h('bdi', { class: at > 0 && 'unseen' }, name)),
         h('td', {}, h('span', { class: isHolder ? 'role leader' : 'role' }, state),
-          at === 0 && blocker && h('div', {}, 'for ', h('a', { href: `#data/${toUrl(blocker)}` }, h('bdi', {}, show(blocker))))),
+          at === 0 && older && h('div', {}, blocker ? 'for ' : 'It holds the lock, unless it is an etcd client, which waits for ',
+            h('a', { href: `#data/${toUrl(older)}` }, h('bdi', {}, show(older))))),
         h('td', {}, h('a', { href: `#data/${urlOf(entry.key)}` }, h('bdi', {}, valueOf(entry) || '(empty)'))),
-        h('td', { 'data-label': 'Held for' }, isHolder && since && ageOf(since)),
+        h('td', { 'data-label': 'Held for' }, isHolder && !older && since && ageOf(since)),
         h('td', { 'data-label': 'Remaining' }, at === 0 && ttl !== undefined && duration(ttl)),
         h('td', { 'data-label': 'Fencing token' }, entry.create_revision),
         h('td', { 'data-label': 'Lease' }, leaseLink(entry.lease)),
@@ -165,39 +163,45 @@ const idOf = entry => `${entry.key} ${entry.create_revision}`;
 
 const valueOf = ({ preview }) => isSecret('', fromBase64(preview)) ? mask : show(fromBase64(preview));
 
-const ageOf = ({ time, isBound }) => time ? `${isBound ? 'at most ' : ''}${duration((Date.now() - Date.parse(time)) / 1000)}` : 'unknown';
+const ageOf = ({ time, bound = '' }) => time ? `${bound}${duration((nodeTime() - Date.parse(time)) / 1000)}` : 'unknown';
 
 /** Finds out whether the first entry of a queue holds the lock, since when, and how long its lease still lasts. */
-async function investigate(entry, facts, signal) {
+async function investigate(entry, facts, compacted, signal) {
   const queue = { prefix_base64: toUrl(queueOf(fromBase64(entry.key))) };
   const unless = (...codes) => fault => isProblem(fault, ...codes) ? undefined : Promise.reject(fault);
 
-  // The entry of an etcd client has no value. Such a client waits for every older key below the name, also that of another lock.
-  if (entry.size === 0 && (!facts.isKnown || facts.blocker)) {
+  // An etcd client waits for every older key below the name, also that of another lock. Only its locks have no value.
+  if (!facts.isKnown || facts.older) {
     const query = { ...queue, max_create_revision: entry.create_revision - 1, keys_only: true, limit: 1 };
     const older = (await get('keys', query, signal).catch(unless('denied')))?.keys[0];
-    facts.blocker = older && field(older, 'key');
+    facts.older = older && field(older, 'key');
+    facts.blocker = entry.size === 0 && facts.older;
   }
   facts.isKnown = true;
   if (!facts.blocker)
-    facts.since ??= await heldSince(entry, queue, signal).catch(unless('denied', 'compacted', 'future_revision')) ?? {};
+    facts.since ??= await heldSince(entry, queue, compacted, signal).catch(unless('denied', 'compacted', 'future_revision')) ?? {};
   facts.ttl = (await get(`leases/${entry.lease}`, {}, signal).catch(unless('lease_not_found')))?.ttl;
 }
 
 /** A lock is held from the holder's arrival, or from when the last one before it left. */
-async function heldSince(entry, queue, signal) {
+async function heldSince(entry, queue, compacted, signal) {
   const arrival = entry.create_revision;
   const name = lockOf(fromBase64(entry.key));
-  const wasAhead = key => key?.create_revision < arrival && (entry.size === 0 || (isLockEntry(key) && lockOf(field(key, 'key')) === name));
-  const query = { ...queue, from_revision: Math.max(arrival, connection.compacted + 1), descending: true };
+  const wasAhead = ({ previous, owner }) => previous?.create_revision < arrival
+    && (entry.size === 0 || (owner === 'lock' && lockOf(field(previous, 'key')) === name));
+  const query = { ...queue, from_revision: Math.max(arrival, compacted + 1), descending: true };
   let page;
   for (let pages = 0; pages < historyPagesMax; pages++) {
     const { changes, next } = await get('history', { ...query, page }, signal);
-    const start = changes.find(({ type, previous, revision }) => revision === arrival || (type !== 'put' && wasAhead(previous)));
-    if (start || !next)
-      return { time: start?.time };
+    const start = changes.find(change => change.revision === arrival || (change.type !== 'put' && wasAhead(change)));
+    if (start)
+      return { time: start.time };
+    if (!next) {
+      const { changes: [oldest] } = await get('history', { limit: 1, keys_only: true }, signal);
+      return { time: oldest?.time, bound: 'at least ' };
+    }
     page = next;
   }
   const { changes } = await get('history', { ...queue, from_revision: arrival, to_revision: arrival }, signal);
-  return { time: changes[0]?.time, isBound: true };
+  return { time: changes[0]?.time, bound: 'at most ' };
 }

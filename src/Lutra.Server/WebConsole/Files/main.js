@@ -3,7 +3,7 @@
 import { isKeyInLink, parseAddress } from './address.js';
 import { guardPointer } from './aim.js';
 import { connection, get, onSignedOut, token } from './api.js';
-import { ask, clearMessages, confirmDiscard, h, tell, update } from './dom.js';
+import { ask, cancelProgress, clearMessages, confirmDiscard, h, tell, update } from './dom.js';
 import { loadCodeMirror } from './field.js';
 import { useSecretPatterns } from './secrets.js';
 import { finishSignOut, hasSignedOut, onSignOutElsewhere, renew, renewBlindly, signIn, signOut } from './session.js';
@@ -195,6 +195,7 @@ function navigate() {
 function lock() {
   leave();
   document.querySelectorAll('dialog').forEach(dialog => dialog.close());
+  cancelProgress();
   clearMessages();
   caller.must_sign_in = true;
   showTop();

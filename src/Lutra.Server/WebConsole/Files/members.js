@@ -6,6 +6,13 @@ import { nameOf } from './format.js';
 
 const path = (member, action = '') => `members/${encodeURIComponent(member.id)}${action}`;
 const filled = values => Object.fromEntries(Object.entries(values).filter(([, value]) => value !== ''));
+const confirmation = member => ({ name: 'typed', label: `To confirm, type ${nameOf(member)}`, required: true });
+const warnOfOwnNode = (member, cluster) => member.id === cluster.asked && 'This node serves this page, so the page will stop working.';
+
+function requireName(member, typed) {
+  if (typed !== nameOf(member))
+    throw new Error(`You typed "${typed}", but the node is called ${nameOf(member)}.`);
+}
 
 export function changeMember(member, cluster) {
   const choice = (label, action, kind) => h('button', { type: 'button', class: kind, onclick: event => {
@@ -33,21 +40,29 @@ export const addMember = () => ask({
   ],
   button: 'Add',
   action: async values => {
-    await change('POST', 'members', filled(values));
-    tell('The member was added. The page now shows how to start its node.');
+    const { changed } = await change('POST', 'members', filled(values));
+    tell(changed ? 'The member was added. The page now shows how to start its node.' : 'The cluster has this member already.');
   },
 });
 
-const replaceMember = member => ask({
+const replaceMember = (member, cluster) => ask({
   title: `Replace node ${nameOf(member)}`,
-  text: 'A new node takes over its vote once it has caught up; then the old one is removed. Use this for a machine or disk that is lost, or to move to another machine.',
+  text: [
+    member.is_learner ? 'The old member is removed at once.'
+      : 'At the same address, the old member is removed at once. At another, it votes until the new one has caught up.',
+    'This cannot be undone: the data directory of the old node cannot be used again.',
+    warnOfOwnNode(member, cluster),
+  ],
   fields: [
     { name: 'address', label: 'Address of the new node', placeholder: member.peer_address, hint: 'Empty: the same, for a machine that lost its data.' },
     { name: 'name', label: 'Id of the new node', hint: 'Empty: the one that the node is started with.' },
     { name: 'client_address', label: 'Its address for clients', placeholder: 'host:port', hint: 'Empty: the same as its peer address.' },
+    confirmation(member),
   ],
   button: 'Replace',
-  action: async values => {
+  isDangerous: true,
+  action: async ({ typed, ...values }) => {
+    requireName(member, typed);
     await change('POST', path(member, '/replace'), filled(values));
     tell('The page now shows how to start the new node.');
   },
@@ -63,13 +78,13 @@ function removeMember(member, cluster) {
     text: [
       'Its node stops, and its data directory cannot be used again.',
       isVoter && voters.length > 1 && left <= needed ? 'After this, writes stop if another node fails.' : '',
+      warnOfOwnNode(member, cluster),
     ].filter(Boolean),
-    fields: [{ name: 'typed', label: `To confirm, type ${nameOf(member)}`, required: true }],
+    fields: [confirmation(member)],
     button: 'Remove',
     isDangerous: true,
     action: async ({ typed }) => {
-      if (typed !== nameOf(member))
-        throw new Error(`You typed "${typed}", but the node is called ${nameOf(member)}.`);
+      requireName(member, typed);
       await change('DELETE', path(member));
       tell(`Node ${nameOf(member)} was removed.`);
     },

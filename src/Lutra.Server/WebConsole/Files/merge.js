@@ -3,24 +3,49 @@
 /** @typedef {Map<string, string>} Settings */
 
 /**
- * Makes the draft's changes in the current version.
+ * Makes the draft's changes in the current version. A list is one value, because removing an element renames all later ones.
  * @param {Settings} base
  * @param {Settings} draft
  * @param {Settings} current
- * @param {(path: string) => boolean} keepsMine Decides for a key that both have changed, in different ways.
+ * @param {(name: string, paths: string[]) => boolean} keepsMine Decides for a key or list that both have changed, in different ways.
  */
 export function merge(base, draft, current, keepsMine) {
   const merged = new Map(current);
-  for (const path of new Set([...base.keys(), ...draft.keys()])) {
-    const [old, mine, theirs] = [base, draft, current].map(version => version.get(path));
-    if (mine === old || mine === theirs || (theirs !== old && !keepsMine(path)))
+  for (const [name, paths] of valuesOf([...new Set([...base.keys(), ...draft.keys(), ...current.keys()])])) {
+    const [old, mine, theirs] = [base, draft, current].map(version => contentOf(version, paths));
+    if (mine === old || mine === theirs || (theirs !== old && !keepsMine(name, paths)))
       continue;
-    if (mine === undefined)
-      merged.delete(path);
-    else
-      merged.set(path, mine);
+    for (const path of paths) {
+      const value = draft.get(path);
+      if (value === undefined)
+        merged.delete(path);
+      else
+        merged.set(path, value);
+    }
   }
   return merged;
+}
+
+/** @type {(version: Settings, paths: string[]) => string} Equal for versions that agree on these keys. */
+export const contentOf = (version, paths) => JSON.stringify(paths.filter(path => version.has(path)).map(path => [path, version.get(path)]));
+
+/**
+ * Groups paths by their outermost list, which is a folder with an element 0.
+ * @param {string[]} paths
+ */
+function valuesOf(paths) {
+  const foldersBefore = (/** @type {RegExp} */ element, /** @type {string} */ path) =>
+    [...path.matchAll(element)].map(({ index }) => path.slice(0, index + 1));
+  const lists = new Set(paths.flatMap(path => foldersBefore(/\/0(?=\/|$)/g, path)));
+  /** @type {Map<string, string[]>} */
+  const values = new Map();
+  for (const path of paths) {
+    const name = foldersBefore(/\/\d+(?=\/|$)/g, path).find(folder => lists.has(folder)) ?? path;
+    const group = values.get(name) ?? [];
+    group.push(path);
+    values.set(name, group);
+  }
+  return values;
 }
 
 /**
@@ -31,5 +56,10 @@ export function documentOf(settings) {
   const root = Object.create(null);
   for (const [path, value] of settings)
     path.split('/').reduce((node, name) => node[name] ??= Object.create(null), root)['/'] = value;
-  return JSON.stringify(root, (_, node) => typeof node === 'object' && Object.keys(node).join() === '/' ? node['/'] : node);
+  return JSON.stringify(root, (_, node) => {
+    const names = typeof node === 'object' && node !== root ? Object.keys(node) : [];
+    if (names.join() === '/')
+      return node['/'];
+    return names.length > 0 && names.every((name, at) => name === String(at)) ? Object.values(node) : node;
+  });
 }

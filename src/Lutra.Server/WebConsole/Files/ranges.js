@@ -33,6 +33,14 @@ export function describeRange({ key_base64: key, prefix_base64: prefix, from_bas
 }
 
 /**
+ * A box that the user must check before a prefix without a separator reverts or grants anything.
+ * @param {string} prefix
+ */
+export const confirmBeyondFolder = prefix => /[^/:]$/.test(prefix) && h('label', {},
+  h('input', { type: 'checkbox', required: true }), ' I mean all keys that begin with ', h('bdi', {}, prefix), ', such as ',
+  h('bdi', {}, `${prefix}2/key`), ', and not only the folder ', h('bdi', {}, `${prefix}/`));
+
+/**
  * Yields the pages of a search through every permitted range. Permissions may overlap, so a key may occur twice.
  * @param {string} path
  * @param {Caller} caller
@@ -54,6 +62,9 @@ export async function* searchPermitted(path, caller, query, signal) {
 
 /** Lets the user type a prefix, or choose one of the permitted ranges. */
 export class RangeChooser {
+  /** The prefix by which the page filters. */
+  #applied = '';
+
   /**
    * @param {Caller} caller
    * @param {() => void} onChange
@@ -66,12 +77,17 @@ export class RangeChooser {
       [...this.ranges].map(([value, range]) => h('option', { value }, describeRange(range))),
       h('option', { value: '', hidden: true }, 'the prefix that you typed'));
     this.element = h('span', { class: 'chooser' }, this.permitted, this.prefix);
-    this.prefix.onchange = () => {
+    const apply = () => {
+      if (this.prefix.value === this.#applied)
+        return;
       this.#select(this.permitted.value);
       onChange();
     };
+    this.prefix.onchange = apply;
+    // Escape and the field's own button clear it without a change.
+    this.prefix.oninput = () => this.prefix.value || apply();
     this.permitted.onchange = () => {
-      this.prefix.value = '';
+      this.prefix.value = this.#applied = '';
       onChange();
     };
     this.readAddress();
@@ -93,6 +109,7 @@ export class RangeChooser {
 
   /** @param {string} wanted A link may name a range of another user. */
   #select(wanted) {
+    this.#applied = this.prefix.value;
     if (this.prefix.value)
       this.permitted.value = '';
     else

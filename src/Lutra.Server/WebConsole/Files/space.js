@@ -35,7 +35,8 @@ export class SpacePage {
     try {
       this.usage = await get('usage', { prefix_base64: this.prefix || null, limit: this.limit }, reading.signal);
     } catch (fault) {
-      this.fault = fault.message;
+      if (!reading.signal.aborted)
+        this.fault = fault.message;
     }
     if (!reading.signal.aborted)
       this.render(false);

@@ -1,12 +1,12 @@
 // Exports a folder to a file, and imports one.
 
-import { call, change, get, isProblem, send } from './api.js';
+import { call, change, get, isProblem } from './api.js';
 import { decode, encode, field, fromBase64, show, startsWith, toBase64, toUrl, urlOf } from './bytes.js';
 import { describeChanges, renderChanges } from './difference.js';
 import { ask, download, fill, h, tell, withProgress } from './dom.js';
 import { batchesOf, exportName, parseExportedDocument, piecesOf, planImport, sourceFolder } from './exports.js';
 import { count, counted, messageOf, size } from './format.js';
-import { kindsOf, planDocument, renderNotes, requireAllowed, reviewImport } from './review.js';
+import { kindsOf, planDocument, renderNotes, requireAllowed } from './review.js';
 
 /**
  * @import { Caller, KeyBody } from './api.js'
@@ -28,6 +28,9 @@ const keysMax = 500_000;
 const folderBytesMax = 128 * 1024 * 1024;
 const fileBytesMax = 3 * folderBytesMax;
 
+const namesShown = 20;
+const remarkMillis = 20_000;
+
 // As many as `lutra apply` takes.
 export const documentKeysMax = 4096;
 
@@ -40,17 +43,16 @@ function checkSize(keys, bytes) {
 /**
  * Reads a folder at one revision.
  * @param {Bytes} prefix
- * @param {number} [revision]
  */
-const readFolder = (prefix, revision) => withProgress(async report => {
+const readFolder = prefix => withProgress(async (report, signal) => {
   /** @type {Stored[]} */
   const stored = [];
   /** @type {import('./api.js').Query} */
-  const query = { prefix_base64: toUrl(prefix), revision };
+  const query = { prefix_base64: toUrl(prefix) };
   let bytes = 0;
   while (true) {
     /** @type {{ keys: KeyBody[], count: number, more: boolean, revision: number }} */
-    const page = await get('console/page', query);
+    const page = await get('console/page', query, signal);
     query.revision ??= page.revision;
     for (const body of page.keys) {
       const pair = { key: field(body, 'key'), value: field(body, 'value') };
@@ -66,62 +68,32 @@ const readFolder = (prefix, revision) => withProgress(async report => {
 });
 
 /**
- * @param {Bytes} prefix
- * @param {'document' | 'lines'} format A folder that a document cannot restore exactly is exported as lines.
- */
-export async function exportFolder(prefix, format) {
-  const folder = decode(prefix) ?? '';
-  const { count: keys, revision } = await get('keys', { prefix_base64: toUrl(prefix), count_only: true });
-  checkSize(keys, 0);
-  const asDocument = format === 'document' && keys <= documentKeysMax && await readDocument(prefix, revision);
-  const { parts, written, leftOut } = asDocument || await readLines(prefix, revision);
-  const name = `${exportName(folder)}.${asDocument ? 'json' : 'jsonl'}`;
-  download(name, new Blob(parts));
-  tell(`Exported ${counted(written, 'stored key')} to ${name}${leftOut > 0 ? `, without ${counted(leftOut, 'key')} of locks` : ''}.`);
-}
-
-/**
- * Null unless a document restores the folder exactly. It cannot say that a key expires.
- * @param {Bytes} prefix
- * @param {number} revision
- */
-async function readDocument(prefix, revision) {
-  const folder = decode(prefix) ?? '';
-  try {
-    const { text } = await send('GET', 'config/', { query: { prefix: folder, revision } });
-    const stored = await readFolder(prefix, revision);
-    const permanent = stored.filter(each => !each.isLeased);
-    const restored = parseExportedDocument(folder, text);
-    const isExact = restored.length === permanent.length && planImport(permanent, restored).puts.length === 0;
-    return isExact ? { parts: [text], written: permanent.length, leftOut: stored.length - permanent.length } : null;
-  } catch (fault) {
-    if (isProblem(fault, 'too_large', 'invalid_argument'))
-      return null;
-    throw fault;
-  }
-}
-
-/**
  * Lets the node write the lines of `lutra export`.
  * @param {Bytes} prefix
- * @param {number} revision
  */
-const readLines = (prefix, revision) => withProgress(async report => {
-  const all = { parts: /** @type {string[]} */ ([]), written: 0, leftOut: 0 };
+export const exportFolder = prefix => withProgress(async (report, signal) => {
+  const range = { prefix_base64: toUrl(prefix) };
+  const { count: keys, revision } = await get('keys', { ...range, count_only: true }, signal);
+  checkSize(keys, 0);
+  const parts = [];
+  const notes = [];
+  let [written, length] = [0, 0];
   let after;
-  let length = 0;
   do {
-    /** @type {{ lines: string, keys: number, left_out: number, last?: string }} */
-    const piece = await get('console/export', { prefix_base64: toUrl(prefix), revision, after_base64: after });
-    all.parts.push(piece.lines);
-    all.written += piece.keys;
-    all.leftOut += piece.left_out;
+    /** @type {{ lines: string, keys: number, notes: string, last?: string }} */
+    const piece = await get('console/export', { ...range, revision, after_base64: after }, signal);
+    parts.push(piece.lines);
+    notes.push(piece.notes);
+    written += piece.keys;
     length += piece.lines.length;
-    checkSize(all.written, length / 3);
+    checkSize(written, length / 3);
     after = piece.last && urlOf(piece.last);
-    report(`Read ${counted(all.written, 'key')} …`);
+    report(`Read ${counted(written, 'key')} …`);
   } while (after);
-  return all;
+  const name = `${exportName(decode(prefix) ?? '')}.jsonl`;
+  download(name, new Blob(parts));
+  const remarks = notes.join(' ').trim();
+  tell(`Exported ${counted(written, 'stored key')} to ${name}. ${remarks}`.trim(), 'done', remarks ? remarkMillis : undefined);
 });
 
 /**
@@ -187,24 +159,55 @@ async function planSettings(prefix, body) {
  * @returns {Promise<Plans>}
  */
 async function planBatches(caller, prefix, pairs, remarks) {
-  const stored = await readFolder(prefix);
-  const { puts, deletions, leased } = planImport(stored, pairs);
-  const notes = leased.length > 0 ? [...remarks, `The import leaves ${counted(leased.length, 'key')} with a lease alone.`] : remarks;
-  const names = new Set(pairs.map(({ key }) => toBase64(key)));
-  const isInFile = (/** @type {Pair} */ { key }) => names.has(toBase64(key));
-  /** @type {(writes: Write[]) => Promise<Plan>} */
-  const plan = async writes => {
-    const written = new Set(writes.map(({ key }) => toBase64(key)));
-    const others = stored.filter(({ key }) => !written.has(toBase64(key)));
-    const mistakes = await reviewImport(caller, writes, others.filter(isInFile), others.filter(each => !isInFile(each)));
+  const { puts, deletions, leased } = planImport(await readFolder(prefix), pairs);
+  const notes = [...remarks, ...namesOf('Keys with a lease keep their owner\'s value', leased)];
+  const { mistakes } = await review(caller, puts);
+  // A user may import without the permission to delete all other keys.
+  const { spared } = await review(caller, deletions)
+    .catch(fault => isProblem(fault, 'denied') ? { spared: new Set(deletions.map(({ key }) => toBase64(key))) } : Promise.reject(fault));
+  const deleted = deletions.filter(({ key }) => !spared.has(toBase64(key)));
+  /** @type {(writes: Write[]) => Plan} */
+  const plan = writes => {
     const batches = batchesOf(writes, caller.request_bytes);
     /** @type {Plan['write']} */
     const write = (progress, signal) => writeBatches(batches, progress, signal);
     return { changes: writes, notes, mistakes, revisions: batches.length, write };
   };
-  const keeping = await plan(puts);
-  return { keeping, pruning: deletions.length > 0 ? await plan([...puts, ...deletions]) : keeping };
+  const keeping = plan(puts);
+  return { keeping, pruning: deleted.length > 0 ? plan([...puts, ...deleted]) : keeping };
 }
+
+/** @type {(beginning: string, keys: Pair[]) => string[]} A sentence, unless there is no key. */
+function namesOf(beginning, keys) {
+  const more = keys.length > namesShown ? ` and ${count(keys.length - namesShown)} more` : '';
+  return keys.length > 0 ? [`${beginning}: ${keys.slice(0, namesShown).map(({ key }) => show(key)).join(', ')}${more}.`] : [];
+}
+
+/** @param {Write[]} batch */
+const bodyOf = batch =>
+  batch.map(({ key, after, revision, ttl }) => ({ key: toBase64(key), value: after && toBase64(after), revision, ttl }));
+
+/**
+ * Lets the node check writes as `lutra import` does, and name the keys of services and state machines, which are never pruned.
+ * @param {Caller} caller
+ * @param {Write[]} writes
+ */
+const review = (caller, writes) => withProgress(async (report, signal) => {
+  /** @type {{ mistakes: Plan['mistakes'], spared: Set<string> }} */
+  const found = { mistakes: [], spared: new Set() };
+  let checked = 0;
+  for (const batch of batchesOf(writes, caller.request_bytes)) {
+    // The value of a new key is not reviewed.
+    const json = bodyOf(batch.map(each => each.revision === 0 ? { ...each, after: new Uint8Array() } : each));
+    /** @type {{ mistakes: Plan['mistakes'], spared: string[] }} */
+    const { mistakes, spared } = await call('POST', 'console/review', { json, isRead: true, signal });
+    found.mistakes.push(...mistakes);
+    spared.forEach(key => found.spared.add(key));
+    checked += batch.length;
+    report(`Checked ${counted(checked, 'key')} …`);
+  }
+  return found;
+});
 
 /**
  * Throws the problem if the node refuses the write as too large, so that it can be planned again in batches.
@@ -214,7 +217,8 @@ async function planBatches(caller, prefix, pairs, remarks) {
  */
 async function confirmImport(prefix, file, { keeping, pruning }) {
   if (pruning.changes.length === 0) {
-    tell([`The folder already matches ${file.name}.`, ...pruning.notes].join(' '));
+    const { notes } = pruning;
+    tell(notes.length > 0 ? ['There is nothing to import.', ...notes].join(' ') : `The folder already matches ${file.name}.`);
     return undefined;
   }
   const title = h('span', {});
@@ -346,8 +350,7 @@ async function writeBatches(batches, progress, signal) {
     for (const batch of batches) {
       signal.throwIfAborted();
       progress.textContent = `${count(done)} of ${total} so far …`;
-      const writes = batch.map(({ key, after, revision, ttl }) => ({ key: toBase64(key), value: after && toBase64(after), revision, ttl }));
-      revisions.push((await change('POST', 'console/import', writes)).revision);
+      revisions.push((await change('POST', 'console/import', bodyOf(batch))).revision);
       done += batch.length;
     }
   } catch (fault) {

@@ -1,9 +1,9 @@
 // Users, roles and what they may do.
 
 import { change, connection, get } from './api.js';
-import { encode, field, show, toUrl } from './bytes.js';
+import { areEqual, encode, field, show, toUrl } from './bytes.js';
 import { actionButton, ask, h, tell, update } from './dom.js';
-import { describeRange, rangeOf } from './ranges.js';
+import { confirmBeyondFolder, describeRange, rangeOf } from './ranges.js';
 
 const kinds = { read: 'read', write: 'write', readwrite: 'read and write' };
 const passwordField = { name: 'password', label: 'Password', type: 'password', hint: 'At most 72 bytes.', autocomplete: 'new-password' };
@@ -14,6 +14,12 @@ function part(name) {
   if (name === '.' || name === '..')
     throw new Error(`The console cannot use the name "${name}". Use the commands lutra user and lutra role.`);
   return encodeURIComponent(name);
+}
+
+function checkNewName(name) {
+  if (name !== name.trim())
+    throw new Error('A name must not begin or end with a space.');
+  return part(name);
 }
 
 export class UsersPage {
@@ -163,7 +169,7 @@ export class UsersPage {
       fields: [{ name: 'name', label: 'Name', required: true }, passwordField, { name: 'way', label: 'Signs in', options: ways }],
       button: 'Add',
       action: ({ name, password, way }) => {
-        part(name);
+        checkNewName(name);
         if ((way === 'password') !== Boolean(password))
           throw new Error('Either enter a password, or choose that the user signs in with a certificate only.');
         return this.do('POST', 'users', password ? { name, password } : { name, no_password: true });
@@ -225,7 +231,7 @@ export class UsersPage {
       title: 'Add a role',
       fields: [{ name: 'name', label: 'Name', required: true }],
       button: 'Add',
-      action: ({ name }) => part(name) && this.do('POST', 'roles', { name }),
+      action: ({ name }) => checkNewName(name) && this.do('POST', 'roles', { name }),
     });
   }
 
@@ -252,8 +258,15 @@ export class UsersPage {
         if ((scope === 'all') === Boolean(text))
           throw new Error('Either enter a prefix or key, or choose all keys.');
         // A role has one permission for the same keys, which a new one replaces.
-        const had = findPermission(await this.read(), role, { [scope]: text || true });
-        const permission = { kind: had && had.kind !== kind ? 'readwrite' : kind, [text ? scope : 'prefix']: text };
+        const accounts = await this.read();
+        const had = findPermission(accounts, role, { [scope]: text || true })
+          ?? find(accounts.roles, role).permissions.find(each => scope === 'prefix' && isRangeOf(encode(text), each));
+        if (had && [kind, 'readwrite'].includes(had.kind))
+          throw new Error(`The role may already ${kinds[had.kind]} these keys. To allow less, remove that permission first.`);
+        const content = scope === 'prefix' && confirmBeyondFolder(text);
+        if (content && !await ask({ title: 'This prefix does not end in / or :', content, button: 'Grant', cancel: 'Go back' }))
+          throw new Error('Nothing was granted.');
+        const permission = { kind: had ? 'readwrite' : kind, [text ? scope : 'prefix']: text };
         await this.do('POST', `roles/${part(role)}/permissions`, permission);
       },
     });
@@ -306,6 +319,10 @@ const queryOf = permission => Object.fromEntries(['key', 'prefix', 'from', 'to']
 
 const findPermission = ({ roles }, role, keys) =>
   find(roles, role).permissions.find(each => JSON.stringify(queryOf(each)) === JSON.stringify(queryOf(keys)));
+
+/** The accounts have a prefix without a separator as a range. */
+const isRangeOf = (prefix, permission) =>
+  areEqual(field(permission, 'from'), prefix) && areEqual(field(permission, 'to'), prefix.with(-1, prefix.at(-1) + 1));
 
 function describeKeys(permission) {
   const range = queryOf(permission);

@@ -22,7 +22,7 @@ internal static class RestRows
             User, "GET /status", "GET /leader", "GET /members", "GET /revision", "POST /leases", "GET /doctor", "GET /doctor/cluster",
             "GET /console/cluster", "GET /clients", "POST /console/difference?before_bytes=1 ab",
             "POST /console/yaml a", "POST /console/settings {'a':'b'}",
-            "POST /console/review {'written':[],'replaced':[],'unchanged':[],'kept':[]}", "POST /console/read {'a':'b'}",
+            "POST /console/read {'a':'b'}",
             "POST /console/edit-review?key={key} a", "GET /console/locks", "GET /console/leases", "GET /console/lease?id=1",
             "POST /console/renew", "POST /console/sign-out"),
         .. For("self root", "GET /users/{user}"),
@@ -43,6 +43,7 @@ internal static class RestRows
         .. For(
             Both, "PUT /config/{prefix} {'a':'b'}", "POST /locks/{name}", "POST /undo?revision=2&dry_run",
             "POST /revert?prefix={key}&to_revision=1", "POST /console/copy?from=m/elected/1&to={key}&revision=0",
+            "POST /console/review [{'key':'bS9r','revision':0,'value':''}]",
             "POST /console/import [{'key':'bS9r','revision':0,'value':''}]"),
         .. For(
             Root, "GET /kv/all", "POST /compact", "GET /snapshot", "POST /backup/acknowledge", "GET /follow", "POST /follow/compare",

@@ -111,7 +111,7 @@ internal static class TransactionVerbs
 
         var transaction = new TransactionOperation([.. compares], [.. then], [.. otherwise]);
         if (!words.Contains(BeyondFolderOption.Flag))
-            await TransactionParser.GuardFoldersAsync(shell.Client, transaction, stop);
+            TransactionParser.RequireFolders(transaction);
         var done = await shell.Client.TransactAsync(transaction, default, stop);
         shell.WriteLine(done.Succeeded ? "then" : "else");
         Show(shell, done);

@@ -1,7 +1,7 @@
 using System.Text;
 using Lutra.Cli.Output;
 using Lutra.Recipes.Keys;
-using Lutra.Settings.Copies;
+using Lutra.Settings.Documents;
 
 namespace Lutra.Cli.Commands.Transfer.FromEtcd;
 
@@ -46,7 +46,7 @@ internal sealed class EtcdCopy(
     public long Expired { get; private set; }
 
     /// <summary>The keys of etcd that are not copied, because the target has them with a lease of its own.</summary>
-    public KeyCount Leased { get; } = new();
+    public KeyNames Leased { get; } = new();
 
     public long Copied => Read - Expired - Leased.Count;
 

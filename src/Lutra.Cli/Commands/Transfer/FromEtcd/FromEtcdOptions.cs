@@ -58,8 +58,7 @@ internal sealed class FromEtcdOptions(Option<bool> overwrite)
             (var other, var isRoot) => isRoot ? "" : other ?? keys.PrefixOf(parsed) ?? "",
         };
         var plan = new EtcdCopyPlan(start, TextFormat.ToBytes(target), parsed.GetValue(overwrite));
-        if (plan.Overwrites && beyondFolder.GuardOf(parsed, target) is { } guard)
-            await guard.CheckAsync(client, cancellationToken);
+        beyondFolder.Check(parsed, plan.Overwrites ? target : null);
         var endpoints = parsed.GetValue(from)!.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         if (endpoints.Length == 0)
             throw new LutraException(LutraError.InvalidArgument, "--from-etcd is empty. Specify an endpoint, such as: --from-etcd localhost:2379");
