@@ -163,7 +163,7 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
         reader.MayReadLocally = saved is null;
         var first = TryRead(hasSaved: saved is not null);
         (newest, refusedElsewhere) = (first?.Current, first is { HasFailed: true } ? first.Current : null);
-        var chosen = first is null ? saved : first.HasFailed ? first.Good : first.Current;
+        var chosen = first is null ? saved : first.HasFailed ? first.Good ?? InsteadOf(first.Current, saved) : first.Current;
         spares.AddRange(new[] { chosen, first?.Good, saved }.OfType<SettingsVersion>().Distinct());
         if (chosen is null || TryPublish(chosen, isFirst: true) is not { } refusal)
             return;
@@ -173,6 +173,15 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
             throw CannotStart(refusal, $"Run \"lutra apply FILE --prefix {prefix}\", correct the prefix, or pass optional: true.");
         spares.Clear();
         loads.Failed(refusal);
+    }
+
+    /// <summary>The settings to start with if the rollout has halted, and its last good ones are compacted.</summary>
+    private SettingsVersion? InsteadOf(SettingsVersion failed, SettingsVersion? saved)
+    {
+        if (saved?.IsSameAs(failed) == false)
+            return saved;
+        var halted = rolloutKeys!.ExplainHalt("'lutra rollout status' shows why.");
+        return options.Optional ? null : throw CannotStart(halted, $"A {nameof(options.FallbackFile)} would keep the last good ones.");
     }
 
     private FirstSettings? TryRead(bool hasSaved = false)

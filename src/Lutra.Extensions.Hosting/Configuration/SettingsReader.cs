@@ -83,25 +83,26 @@ internal sealed class SettingsReader(ILutraClient store, string prefix)
     {
         var (good, failed) = rollout is null ? default : await rollout.ReadVerdictsAsync(options, cancellationToken).ConfigureAwait(false);
         var current = await ReadAsync(default, options, cancellationToken).ConfigureAwait(false);
-        if (good == 0 || await History(options).ReadAsync(good, cancellationToken).ConfigureAwait(false) is not { Fault: null } earlier)
-            return new(current);
-        return new(current, earlier, failed > 0 && current.IsSameAs(await History(options).ReadAsync(failed, cancellationToken)
-            .ConfigureAwait(false)));
+        var history = History(options);
+        var earlier = good == 0 ? null : await history.ReadAsync(good, cancellationToken).ConfigureAwait(false);
+        var hasFailed = failed > 0 && await history.AreUnchangedSinceAsync(failed, current, cancellationToken).ConfigureAwait(false);
+        return new(current, earlier is { Fault: null } ? earlier : null, hasFailed);
     }
 
     private async Task<SettingsVersion> ReadAsync(Revision revision, ReadOptions options, CancellationToken cancellationToken)
     {
         var values = new SortedDictionary<string, string>(StringComparer.Ordinal);
         var machines = new HashSet<string>(StringComparer.Ordinal);
+        var writtenAt = 0L;
         var pages = new RangePager(store, options).PagesAsync(new RangeOperation(range, Revision: revision), cancellationToken);
         await foreach (var page in pages.ConfigureAwait(false))
         {
             revision = page.Revision;
             foreach (var key in page.KeyValues.Where(key => StoredSettings.IsSetting(key, machines)))
-                values[PathOf(key)] = key.Text();
+                (values[PathOf(key)], writtenAt) = (key.Text(), Math.Max(writtenAt, key.ModRevision.Value));
         }
 
-        return new(revision.Value, values);
+        return new(revision.Value, values) { WrittenAt = writtenAt };
     }
 
     private string PathOf(KeyValue entry) => Encoding.UTF8.GetString(entry.Key.Span[range.From.Length..]);

@@ -144,6 +144,13 @@ internal sealed class RolloutStore(ILutraClient client, string prefix)
         },
         cancellationToken);
 
+    /// <summary>Why a replica cannot start from the store.</summary>
+    /// <param name="failure">Describes the failure of the current settings.</param>
+    public LutraException ExplainHalt(string failure) => new(
+        LutraError.InvalidArgument,
+        $"The rollout has halted at the current settings, and the last good ones cannot be read any more. {failure} "
+        + $"Correct the settings, or to try them again, delete the key {FailureKey}.");
+
     public Task ClearAsync(RolloutFailure failure, CancellationToken cancellationToken) =>
         UpdateAsync(state => state.Failure?.Revision == failure.Revision ? [Do.Delete(FailureKey)] : [], cancellationToken);
 

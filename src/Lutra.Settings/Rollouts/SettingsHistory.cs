@@ -8,6 +8,9 @@ internal sealed record SettingsVersion(long Revision, SortedDictionary<string, s
     /// <summary>The keys that give the variables, with secrets still encrypted.</summary>
     public StoredSettings[] Layers { get; init; } = [];
 
+    /// <summary>The last revision that wrote one of the keys that were read.</summary>
+    public long WrittenAt { get; init; }
+
     /// <summary>Whether these come from a <see cref="SettingsFile"/>, and so say nothing about any revision.</summary>
     public bool IsFromFile => Revision == 0;
 
@@ -36,6 +39,25 @@ internal sealed class SettingsHistory(Func<Revision, CancellationToken, Task<Set
         {
             return new(revision, [], fault);
         }
+    }
+
+    /// <summary>
+    /// Whether the current settings are still those of an earlier revision. If that is compacted, the oldest readable settings stand in for
+    /// it, unless one of their keys was written since. So only a deletion that is compacted too goes unnoticed.
+    /// </summary>
+    public async Task<bool> AreUnchangedSinceAsync(long revision, SettingsVersion current, CancellationToken cancellationToken)
+    {
+        var oldest = await ReadAsync(revision, cancellationToken).ConfigureAwait(false);
+        if (!oldest.IsGone)
+            return oldest.IsSameAs(current);
+        oldest = current;
+        for (var gone = revision; oldest.Revision - gone > 1;)
+        {
+            var middle = await ReadAsync(gone + ((oldest.Revision - gone) / 2), cancellationToken).ConfigureAwait(false);
+            (gone, oldest) = middle.IsGone ? (middle.Revision, oldest) : (gone, middle);
+        }
+
+        return oldest.WrittenAt <= revision && oldest.IsSameAs(current);
     }
 
     /// <summary>

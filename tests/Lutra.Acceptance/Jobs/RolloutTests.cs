@@ -74,22 +74,34 @@ public sealed class RolloutTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task After_a_compaction_a_new_replica_warns_and_a_running_one_stays_halted_until_a_retry()
+    public async Task After_a_compaction_a_new_replica_does_not_start_and_a_running_one_stays_halted_until_a_retry()
     {
         await StartAsync(1);
         await SetAsync("typo");
         await StatusAsync(1);
         await CompactAsync();
-        Assert.Contains("cannot be read", await EndsAsync(Start(2), 9), StringComparison.Ordinal);
+        Assert.Contains("Correct the settings", await EndsAsync(Start(2), 2), StringComparison.Ordinal);
         await site.RunAsync("rm bad.typo");
         var advice = await StatusAsync(1);
         Assert.Contains("are compacted", advice, StringComparison.Ordinal);
         Assert.DoesNotContain("undo", advice, StringComparison.Ordinal);
         await cluster.Client.DeleteAsync("roll/failure");
-
-        // The second replica never returns, so its hold expires.
         await StatusAsync(0);
-        Assert.Equal(["old", "typo", "old", "typo", "typo"], site.Log);
+        Assert.Equal(["old", "typo", "old", "typo"], site.Log);
+    }
+
+    [Fact]
+    public async Task After_a_compaction_a_new_replica_takes_the_last_good_settings_from_its_file()
+    {
+        const string WithFile = $"{Check} --fallback-file last.json";
+        await StartAsync(1, WithFile);
+        await SetAsync("typo");
+        await StatusAsync(1);
+        await CompactAsync();
+        await SaysAsync(Start(2, WithFile), "keeps its settings");
+        await SetAsync("new");
+        await StatusAsync(0, "--replicas 2");
+        Assert.Equal(["old", "typo", "old", "old", "new", "new"], site.Log);
     }
 
     [Fact]

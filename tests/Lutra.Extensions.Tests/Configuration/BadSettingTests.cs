@@ -198,6 +198,38 @@ public sealed class BadSettingTests(RunningStore running) : IDisposable
     }
 
     [Fact]
+    public async Task After_a_compaction_a_halted_rollout_lets_a_reader_start_only_from_its_file_or_on_corrected_settings()
+    {
+        await using var own = await LutraNode.StartAsync(new LutraNodeOptions { InMemory = true });
+        var folder = Directory.CreateTempSubdirectory("lutra-fallback-");
+        var file = Path.Combine(folder.FullName, "settings.json");
+        var keys = new RolloutStore(own, "rollouts/shop/");
+        await own.PutAsync("shop/Extra", "");
+        await keys.RecordGoodAsync((await own.PutAsync("shop/Max", "100")).Revision.Value, default);
+        Assert.Equal("100", Read(file));
+        var bad = (await own.PutAsync("shop/Max", "bad")).Revision.Value;
+        await keys.RecordFailureAsync(new("other", "It crashed.", bad, [bad]), bad - 1, default);
+        await own.CompactAsync(own.Revision);
+
+        // Writing the same value again is no correction.
+        await own.PutAsync("shop/Max", "bad");
+        Assert.Equal("100", Read(file));
+        Assert.Contains("Correct the settings", Assert.Throws<LutraException>(() => Read(null)).Message, StringComparison.Ordinal);
+        await own.DeleteAsync("shop/Max");
+        Assert.Null(Read(null));
+        await own.CompactAsync((await own.PutAsync("shop/Max", "5")).Revision);
+        Assert.Equal("5", Read(null));
+        folder.Delete(recursive: true);
+
+        string? Read(string? fallback)
+        {
+            using var configuration = new ConfigurationManager();
+            configuration.AddLutra(own, "shop/", Options(keys.Prefix, fallback));
+            return configuration["Max"];
+        }
+    }
+
+    [Fact]
     public async Task A_change_that_no_replica_has_seen_is_refused_by_the_next_one_to_start()
     {
         await SetAsync("Shop/Max", "100");

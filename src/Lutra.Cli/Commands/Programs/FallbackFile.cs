@@ -18,17 +18,23 @@ internal sealed class FallbackFile(string path, StoredEnvironment environment)
     private DateTimeOffset loadedTime;
 
     /// <summary>Returns the saved settings. They have no revision, because the store may have been replaced since.</summary>
-    /// <exception cref="LutraException">The outage, if the file cannot be used; or a secret cannot be decrypted.</exception>
-    public EnvironmentState Load(LutraException outage)
+    /// <param name="cause">Why the store's settings cannot be used.</param>
+    /// <param name="failed">Settings that must not be used.</param>
+    /// <exception cref="LutraException">The cause, if the file cannot be used; or a secret cannot be decrypted.</exception>
+    public EnvironmentState Load(LutraException cause, SettingsVersion? failed = null)
     {
-        var content = file.TryRead(out var fault)
-            ?? throw new LutraException(outage.Error, $"{outage.Message} {FileNames.Show(path)} cannot be used instead. {fault}", outage);
+        var content = file.TryRead(out var fault) ?? throw Unusable(fault);
         known = [.. content.Layers.Select(SettingsOf)];
         loadedTime = content.Saved;
         var state = environment.Combine(Revision.None, known);
+        if (failed?.IsSameAs(state.ToVersion()) == true)
+            throw Unusable("It has the failed settings.");
         var age = Figures.Duration(DateTimeOffset.UtcNow - content.Saved);
-        ErrorOutput.Note($"Starting with the settings in {FileNames.Show(path)}, saved {age} ago. {outage.Message}");
+        ErrorOutput.Note($"Starting with the settings in {FileNames.Show(path)}, saved {age} ago. {cause.Message}");
         return state;
+
+        LutraException Unusable(string? why) =>
+            new(cause.Error, $"{cause.Message} {FileNames.Show(path)} cannot be used instead. {why}", cause);
     }
 
     /// <summary>A failure is only reported, since it must not stop the program.</summary>

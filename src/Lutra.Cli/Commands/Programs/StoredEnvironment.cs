@@ -10,7 +10,11 @@ namespace Lutra.Cli.Commands.Programs;
 /// <param name="Layers">The keys of each prefix, with secrets still encrypted.</param>
 internal sealed record EnvironmentState(Revision Revision, SortedDictionary<string, string> Variables, StoredSettings[] Layers)
 {
-    public SettingsVersion ToVersion() => new(Revision.Value, Variables) { Layers = Layers };
+    public SettingsVersion ToVersion() => new(Revision.Value, Variables)
+    {
+        Layers = Layers,
+        WrittenAt = Layers.SelectMany(layer => layer.Keys).Select(key => key.ModRevision.Value).DefaultIfEmpty().Max(),
+    };
 }
 
 /// <summary>The environment variables that some prefixes give a program. A later prefix overrides an earlier one.</summary>

@@ -48,7 +48,9 @@ internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, 
     public bool HadNoChoice { get; set; }
 
     /// <summary>Returns the last good settings if possible, and a change to try before them if the whole service is stopped.</summary>
-    public async Task<(SettingsVersion Settings, PendingChange? Change)> FirstSettingsAsync(CancellationToken cancellationToken)
+    /// <exception cref="LutraException">The rollout has halted at the current settings, and there are no earlier ones.</exception>
+    public async Task<(SettingsVersion Settings, PendingChange? Change)> FirstSettingsAsync(
+        FallbackFile? fallback, CancellationToken cancellationToken)
     {
         // A replica records the good revision before it reports that it serves, so the reports are read first.
         var others = await registration.ReadOthersAsync(cancellationToken);
@@ -66,6 +68,12 @@ internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, 
 
         if (current.Fault is not null)
             throw current.Fault;
+        if ((good.Fault is not null || state.Good == 0) && state.Failure is { } standing
+            && await history.AreUnchangedSinceAsync(standing.Revision, current, cancellationToken))
+        {
+            var halted = store.ExplainHalt(ResultWriter.Text($"{standing}"));
+            return (fallback?.Load(halted, failed: current).ToVersion() ?? throw halted, null);
+        }
 
         // It is normal that the last good revision is compacted when the settings have not changed for a while.
         if (good.Fault is not null && (state.Failure is not null || others.All(other => other.State != ReplicaReport.Ready)))

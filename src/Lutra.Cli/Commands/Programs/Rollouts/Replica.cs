@@ -67,7 +67,7 @@ internal sealed class Replica : IAsyncDisposable
         try
         {
             await registration.RegisterAsync(supervisor.Stopping);
-            var (settings, change) = await finder.FirstSettingsAsync(supervisor.Stopping);
+            var (settings, change) = await finder.FirstSettingsAsync(fallback, supervisor.Stopping);
             return (settings, change is null ? null : await turns.FirstAsync(change, settings, supervisor.Stopping));
         }
         catch (LutraException failure) when (fallback is not null && HttpConnections.IsOutage(failure))

@@ -143,7 +143,7 @@ internal sealed class RolloutStatusCommand : ClientCommand
         if (progress.Ready > 0 && progress.Ready == progress.Replicas.Count)
             ErrorOutput.Hint("All remaining replicas serve with these settings.");
         else if (await store.IsCompactedAsync(good > 0 ? good : failure.Undo.LastOrDefault(1) - 1, cancellationToken))
-            ErrorOutput.Hint("The last good settings are compacted. Store correct ones soon: a replica that starts gets the failed ones.");
+            ErrorOutput.Hint("The last good settings are compacted. Store correct ones soon: a replica can start only from its file.");
         else if (CanUndo(store.Client) && undo.Length > 0)
             ErrorOutput.Hint($"Correct the settings, or run: {undo}");
         else
