@@ -64,7 +64,7 @@ public sealed partial class ManualExampleTests : IAsyncLifetime
         await BackUpDeletionAsync(new BackupOptions("encrypted") { KeyFile = "backup.key" });
         var before = await BackUpDeletionAsync(new BackupOptions("plain"));
         await RunExamplesAsync("docs/operating/backup.md", line =>
-            QuotedTime().Replace(line, before).Replace("/mnt/backup", line.Contains("backup.key", StringComparison.Ordinal) ? "encrypted" : "plain", StringComparison.Ordinal));
+            QuotedTime().Replace(line, before).Replace("/mnt/backup/lutra/prod", line.Contains("backup.key", StringComparison.Ordinal) ? "encrypted" : "plain", StringComparison.Ordinal));
         Assert.Equal("1"u8.ToArray(), (await node.Node.GetAsync("app/a"))?.Value.ToArray());
     }
 

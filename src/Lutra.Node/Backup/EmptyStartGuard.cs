@@ -5,7 +5,8 @@ namespace Lutra.Node.Backup;
 
 /// <summary>
 /// Keeps a node from creating an empty cluster while its backup destination has data. Nodes that have lost their directories would tell
-/// clients that their keys do not exist, and hand out old revisions again. A standby is exempt, because it gets its data from its source.
+/// clients that their keys do not exist, and hand out old revisions again. No option overrides this, because it would stay in the
+/// settings. A standby is exempt, because it gets its data from its source.
 /// </summary>
 internal sealed class EmptyStartGuard(LutraNodeOptions options)
 {
@@ -21,7 +22,7 @@ internal sealed class EmptyStartGuard(LutraNodeOptions options)
     {
         if (!Applies(options))
             return;
-        var afresh = $"To start empty on purpose, start every node once with {options.Names[OptionTable.CreateCluster]}.";
+        var afresh = $"To start afresh, set {options.Names[OptionTable.BackupTo]} to another destination, or move the old backup aside.";
         try
         {
             objection = NewestWithData(archive) is { } timeline
@@ -33,11 +34,11 @@ internal sealed class EmptyStartGuard(LutraNodeOptions options)
         {
             // The destination may be the application's, and throw anything.
             objection = $"Not creating an empty cluster, because the backup in {archive.Location} cannot be read, and may have data: "
-                + $"{failure.Message.TrimEnd('.')}. {afresh}";
+                + $"{failure.Message.TrimEnd('.')}.";
         }
     }
 
-    private static bool Applies(LutraNodeOptions options) => options is { Backup: not null, Follower: null, CreateCluster: false };
+    private static bool Applies(LutraNodeOptions options) => options is { Backup: not null, Follower: null };
 
     private static TimelineName? NewestWithData(Archive archive) => archive.Timelines()
         .Select(name => (Name: name, End: EndOf(archive[name])))

@@ -58,8 +58,11 @@ public sealed class S3BackupTests
     public async Task A_node_with_wrong_credentials_serves_clients_and_says_what_to_check()
     {
         using var minio = await Minio.StartAsync();
-        await using var cluster = await RealCluster.StartAsync(
-            1, [.. minio.With("AWS_SECRET_ACCESS_KEY=hunter2"), .. LutraProcess.Program], $"--backup-to={Url}", "--create-cluster");
+        await using var cluster = await RealCluster.StartAsync(1);
+        cluster.Kill(0);
+        cluster.Program = [.. minio.With("AWS_SECRET_ACCESS_KEY=hunter2"), .. LutraProcess.Program];
+        cluster.Start(0, $"--backup-to={Url}");
+        await cluster.ReadyAsync();
         await cluster.Client.PutAsync("name", "otter");
 
         await UntilAsync("The signature was rejected. Check AWS_SECRET_ACCESS_KEY.", "doctor", $"--endpoints={cluster.Address(0)}");

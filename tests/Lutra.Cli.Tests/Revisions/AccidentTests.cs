@@ -46,7 +46,7 @@ public sealed partial class AccidentTests
             .Select(found => WordSplitter.Split(found.Groups[1].Value).Select(word => word switch
             {
                 "2026-03-14 14:02" => time,
-                "/mnt/backup" => backup,
+                "/mnt/backup/lutra/prod" => backup,
                 _ => word,
             }).ToArray());
 

@@ -73,7 +73,7 @@ public sealed class SafeStartTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_waits_beside_its_backup_until_that_is_restored_and_a_drill_is_never_chosen()
+    public async Task A_node_waits_beside_its_backup_whatever_its_settings_until_that_is_restored()
     {
         var backup = Path.Combine(folder, "backup");
         var node = Serve(0, $"--backup-to={backup}");
@@ -82,15 +82,15 @@ public sealed class SafeStartTests : IDisposable
         await StopAsync(node);
         Directory.Delete(Path.Combine(folder, "1"), recursive: true);
 
-        node = Serve(0, $"--backup-to={backup}");
+        node = Serve(0, $"--backup-to={backup}", "--create-cluster");
         await node.UntilOutputAsync("has data: the timeline");
         await StopAsync(node);
         await LutraProcess.SucceedAsync([.. LutraProcess.Program, "backup", "restore", backup, $"--dir={folder}"]);
         await Serve(0, $"--backup-to={backup}").UntilOutputAsync("is the leader");
         Assert.Equal("otter", await RunAsync("get", "name"));
 
-        await UntilExportSaysAsync(backup, "several clusters");
-        await Serve(1, $"--backup-to={backup}", "--create-cluster").UntilOutputAsync("is the leader");
+        await RunAsync("put", "after", "restore");
+        await UntilExportSaysAsync(backup, "\"after\"");
     }
 
     [Fact]

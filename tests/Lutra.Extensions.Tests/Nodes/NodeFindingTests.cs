@@ -58,7 +58,7 @@ public sealed class NodeFindingTests : IDisposable
         using var host = await StartAsync("empty", address: null);
         var node = host.Services.GetRequiredService<LutraNode>();
         await Poll.UntilAsync(
-            async () => (await node.StatusAsync()).Waiting.Any(line => line.Contains("CreateCluster=true", StringComparison.Ordinal)));
+            async () => (await node.StatusAsync()).Waiting.Any(line => line.Contains("old backup aside", StringComparison.Ordinal)));
         Assert.Null(node.Standing);
     }
 

@@ -97,7 +97,7 @@ public sealed partial class DamagedBackupTests
         second.Destination.Objects[part] = [];
         Assert.Contains("is corrupt", second.Refusal(second.Newest), StringComparison.Ordinal);
         second.Destination.Objects.Remove(part);
-        Assert.Matches($@"(?s)--timeline:\s+{earlier}: from .* to revision 4 .*nothing restorable", second.Refusal());
+        Assert.Matches($@"(?s)--timeline, these can be restored:\s+{earlier}: from .* to revision 4 ", second.Refusal());
     }
 
     [Fact]

@@ -113,7 +113,7 @@ public sealed class RestorePointTests
         second.Run(seconds: 2);
 
         second.AssertRestoresAll();
-        Assert.Contains("several clusters", second.Refusal(), StringComparison.Ordinal);
+        Assert.Equal("2", second.Restored("a"));
         Assert.Equal("1", second.Restored("a", new() { Revision = revision }));
     }
 
@@ -132,7 +132,7 @@ public sealed class RestorePointTests
         var elected = second.Now.AddSeconds(-4);
         second.Count(4, 5);
         Assert.Equal("3", second.Restored("n", second.Newest with { Time = elected }));
-        Assert.Contains("several clusters", second.Refusal(new() { Time = elected }), StringComparison.Ordinal);
+        Assert.Equal("3", second.Restored("n", new() { Time = elected }));
     }
 
     [Fact]

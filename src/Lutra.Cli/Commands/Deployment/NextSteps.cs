@@ -105,10 +105,18 @@ internal static class NextSteps
         {
             null => "The cluster has no backup. To add one, run this command again with --backup-to.",
             ['s' or 'S', '3', ':', ..] => "Before the start, put the bucket's AWS_… variables into /etc/lutra/lutra.env, with mode 600.",
-            var path when $"{path}/".StartsWith($"{PackagedBackup}/", StringComparison.Ordinal) =>
-                $"Before the start, mount {path} on each machine, writable for the user lutra.",
-            var path => $"Before the start, mount {path} on each machine, writable for the user lutra, "
-                + $"and add ReadWritePaths={path} with 'systemctl edit lutra'.",
+            var path => ForDirectory(path),
         };
+    }
+
+    /// <summary>A node takes a missing directory for an empty backup, but not one whose parent is missing too.</summary>
+    private static string ForDirectory(string path)
+    {
+        var mounting = $"Before the start, mount the volume on each machine, and create {path} on it, writable for the user lutra.";
+        var access = $"{path}/".StartsWith($"{PackagedBackup}/", StringComparison.Ordinal)
+            ? ""
+            : $" Add ReadWritePaths={path} with 'systemctl edit lutra'.";
+        return $"{mounting}{access}{Environment.NewLine}Its parent must be missing when the volume is, or the nodes can start empty "
+            + $"beside their backup. For a volume at {PackagedBackup}, use a path such as {PackagedBackup}/lutra/prod.";
     }
 }

@@ -157,7 +157,7 @@ internal static class HelpTopics
             [
                 "lutra revert --to '15m ago' --prefix app/    # shows the plan and asks",
                 "lutra revert --to 42 --prefix app/ --by deploy --yes",
-                "lutra revert --to '2d ago' --prefix app/ --from-backup /mnt/backup",
+                "lutra revert --to '2d ago' --prefix app/ --from-backup /mnt/backup/lutra/prod",
             ],
             "0 done, or nothing differs; 1 not confirmed, compacted, or the backup cannot be read; 2 invalid command line; 4 some keys "
             + "were refused or skipped; 5 not finished; 6 denied; 7 unknown.",
@@ -264,25 +264,25 @@ internal static class HelpTopics
             "The cluster completes a takeover by itself. If this command is interrupted, run it again to see the result."),
         ["follow abort"] = new(
             ["lutra follow abort"], "0 aborted, or nothing to abort; 1 the takeover is complete; 5 no server available."),
-        ["backup"] = new(["lutra backup list /mnt/backup", "lutra backup verify s3://bucket/prefix"]),
-        ["backup list"] = new(["lutra backup list /mnt/backup", "lutra backup list s3://bucket/prefix -o json"], Backups),
+        ["backup"] = new(["lutra backup list /mnt/backup/lutra/prod", "lutra backup verify s3://bucket/prefix"]),
+        ["backup list"] = new(["lutra backup list /mnt/backup/lutra/prod", "lutra backup list s3://bucket/prefix -o json"], Backups),
         ["backup verify"] = new(
-            ["lutra backup verify /mnt/backup --key-file backup.key"],
+            ["lutra backup verify /mnt/backup/lutra/prod --key-file backup.key"],
             "0 the timeline is intact; 1 it is damaged, lacks points within the retention, or could not be read."),
         ["backup prune"] = new(
-            ["lutra backup prune /mnt/backup --retention 2d", "lutra backup prune /mnt/backup --retention 2d --yes"],
+            ["lutra backup prune /mnt/backup/lutra/prod --retention 2d", "lutra backup prune /mnt/backup/lutra/prod --retention 2d --yes"],
             "0 done, or only shown; 1 the backup is damaged, or cannot be read or changed."),
         ["backup renew"] = new(
-            ["lutra backup renew /mnt/backup"], "0 requested; 1 the backup cannot be read or changed.",
+            ["lutra backup renew /mnt/backup/lutra/prod"], "0 requested; 1 the backup cannot be read or changed.",
             "It leaves the request in the destination, and does not wait for the base copy."),
         ["backup acknowledge"] = new(
             ["lutra backup acknowledge", "lutra backup acknowledge -o json"], "0; 5 no server available.",
             "It covers what 'lutra doctor' reports now: gaps, the damage that the last verification found, and other timelines."),
         ["backup restore"] = new(
-            ["lutra backup restore /mnt/backup --id 1 --dir new", "lutra backup restore /mnt/backup --at '2026-03-14 14:01'"], Backups,
+            ["lutra backup restore /mnt/backup/lutra/prod --id 1 --dir new", "lutra backup restore /mnt/backup/lutra/prod --at '2026-03-14 14:01'"], Backups,
             "The data directory needs room for two copies of the store during the restore."),
-        ["backup export"] = new(["lutra backup export /mnt/backup --at '10m ago' --prefix app/ app.jsonl"], Backups),
-        ["backup snapshot"] = new(["lutra backup snapshot /mnt/backup --at '10m ago' store.db"], Backups),
+        ["backup export"] = new(["lutra backup export /mnt/backup/lutra/prod --at '10m ago' --prefix app/"], Backups),
+        ["backup snapshot"] = new(["lutra backup snapshot /mnt/backup/lutra/prod --at '10m ago' store.db"], Backups),
         ["snapshot"] = new(["lutra snapshot save store.lutra", "lutra snapshot inspect store.lutra"]),
         ["snapshot save"] = new(
             ["lutra snapshot save store.lutra", "lutra snapshot save store.lutra --force --local"], "0; 1 the file cannot be written; 5 no server available.",
@@ -316,7 +316,7 @@ internal static class HelpTopics
             "Add the new private key to the key file of every program before you apply the result."),
         ["init"] = new(
             [
-                "lutra init db1.example db2.example db3.example --backup-to /mnt/backup",
+                "lutra init db1 db2 db3 --backup-to /mnt/backup/lutra/prod",
                 "lutra init db4.example",
                 "lutra init",
                 "lutra init --rotate begin",

@@ -13,12 +13,12 @@ internal static class RestorePlanner
     {
         var (survey, plan, others) = Choose(archive, request);
 
-        // A drill that has written to the destination looks like a cluster that has taken the place of an idle one.
+        // A timeline that began while another cluster was still writing may be that of a drill.
         var name = survey.Timeline.Name;
         if (request.Revision is null && others.Any(other => other.Timeline.Name.Cluster != name.Cluster
-            && (request.IsForNewest || other.Start?.TimeMillis <= survey.Start?.TimeMillis)))
+            && other.Start?.TimeMillis <= survey.Start?.TimeMillis && !survey.Succeeds(other)))
         {
-            throw new BackupException($"{archive.Location} has the data of several clusters, as after a restore or a drill. "
+            throw new BackupException($"{archive.Location} has the data of several clusters, as after a drill. "
                 + $"Choose one with {archive.Names[OptionTable.Timeline]}:{Describe([.. others, survey])}");
         }
 
