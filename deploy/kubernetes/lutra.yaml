@@ -24,7 +24,7 @@ data:
   members: "3"
   join: "false"
   acceptOlderCopy: "false"
-  pods: "e69b004e7a3c0b4d"
+  pods: "fbf41029a2c5a333"
 ---
 # Source: lutra/templates/services.yaml
 apiVersion: v1

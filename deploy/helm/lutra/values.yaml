@@ -57,11 +57,11 @@ acceptOlderCopy: false
 
 retention:
   # How much history to keep: a duration (periodic) or a number of revisions (revision). 0 keeps everything.
-  # "": 30d in a cluster that was created empty, otherwise everything.
+  # auto: 30d, within the size below. "": the nodes' defaults, which a cluster that was created before 0.11.0 does not have.
   mode: periodic
-  keep: 1h
-  # The approximate maximum size of the history; the limit that is reached first applies.
-  # Default: a tenth of the volume or a quarter of the quota in a cluster that was created empty, unless keep is 0.
+  keep: auto
+  # The approximate maximum size of the history; the limit that is reached first applies. 0: no limit.
+  # Default: a tenth of persistence.size or a quarter of the quota if keep is auto, otherwise the nodes' default.
   size: ""
 
 backup:

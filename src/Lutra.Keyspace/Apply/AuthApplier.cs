@@ -26,12 +26,12 @@ internal sealed class AuthApplier(TableStore tables)
     /// <summary>Sets the state that was loaded from the tables.</summary>
     public void Begin(AuthState state) => State = state;
 
-    public Outcome Apply(AuthCommand command, in CommandEnvelope envelope, Revision revision, ulong entryIndex)
+    public Outcome Apply(AuthCommand command, in CommandEnvelope envelope, in StateRecord keyspace, ulong entryIndex)
     {
         index = entryIndex;
-        var before = State;
+        var (before, revision) = (State, new Revision(keyspace.Revision));
         if (command is GrantTokenCommand grant)
-            return GrantToken(grant, envelope, revision);
+            return GrantToken(grant, envelope, revision, countsSignOuts: keyspace.FeatureLevel >= KeyspaceLimits.SignOutsFeatureLevel);
         var refusal = command switch
         {
             EnableAuthCommand => Enable(),
@@ -60,6 +60,7 @@ internal sealed class AuthApplier(TableStore tables)
     public void Replace(AccountsCommand command, ulong entryIndex)
     {
         index = entryIndex;
+        command = command with { Users = WithSignOuts(command.Users) };
         Write(command.Users, command.Roles);
         if (State.IsEnabled && !command.IsEnabled)
             Events.Add(new AllTokensRevoked());
@@ -71,6 +72,7 @@ internal sealed class AuthApplier(TableStore tables)
 
     private Refusal? Replace(ReplaceAccountsCommand command)
     {
+        command = command with { Users = WithSignOuts(command.Users) };
         if (AccountReplacement.Check(State, command, out var after) is { } refusal)
             return refusal;
         Write(command.Users, command.Roles);
@@ -251,7 +253,7 @@ internal sealed class AuthApplier(TableStore tables)
         return null;
     }
 
-    private Outcome GrantToken(GrantTokenCommand command, in CommandEnvelope envelope, Revision revision)
+    private Outcome GrantToken(GrantTokenCommand command, in CommandEnvelope envelope, Revision revision, bool countsSignOuts)
     {
         if (!State.IsEnabled)
             return Outcome.Refused(LutraError.AuthNotEnabled, "Authentication is not enabled, so no login is needed.");
@@ -260,14 +262,32 @@ internal sealed class AuthApplier(TableStore tables)
             KeyspaceCoverage.TokenOfOldPassword.Hit();
             return Outcome.Refused(LutraError.AuthRevisionOld, "Users or roles changed during the login. Log in again.");
         }
-        if (!State.Users.ContainsKey(command.User))
+        if (!State.Users.TryGetValue(command.User, out var user))
             return new Outcome(null, NoUser(command.User));
+        if (countsSignOuts && command.Notice is { Ends: true })
+            CountSignOut(user);
         var token = string.Create(CultureInfo.InvariantCulture, $"{command.RandomPart}.{index}");
         Events.Add(command.Notice is { } notice
             ? new SessionChanged(command.User, notice, envelope)
             : new TokenIssued(command.User, token) { Login = envelope, IsHashed = command.IsHashed });
         return new Outcome(new GrantTokenResult(revision, token), null);
     }
+
+    // The auth revision stays, because signed tokens carry it, and a standby has that of its source.
+    private void CountSignOut(UserAccount user)
+    {
+        user = user with { SignOuts = user.SignOuts + 1 };
+        Write(TableKeys.Users, user.Name, user, AuthRecords.Write);
+        State = new AuthState(true, State.Revision, State.Users.SetItem(user.Name, user), State.Roles, State.Issuers, State.Quotas);
+    }
+
+    /// <summary>Whoever replaces a user cannot know how many sign-outs it has by now.</summary>
+    private ImmutableArray<(string, UserAccount?)> WithSignOuts(ImmutableArray<(string Name, UserAccount? Account)> users) =>
+    [
+        .. from user in users
+           let signOuts = State.Users.GetValueOrDefault(user.Name)?.SignOuts ?? 0
+           select (user.Name, user.Account is { } account ? account with { SignOuts = signOuts } : null),
+    ];
 
     private void Put(UserAccount user)
     {

@@ -101,7 +101,7 @@ internal sealed class CommandApplier
         }
 
         // Checked before a stored result is returned: the caller may have lost its permission.
-        if (AuthCheck.Check(Auth.State, pin, envelope.Caller, command.Command) is { } denied)
+        if ((AuthCheck.Check(Auth.State, pin, envelope.Caller, command.Command) ?? Auth.State.CheckSignOuts(envelope.Caller)) is { } denied)
             return new Outcome(null, denied);
 
         // Not stored under an idempotency key, because the same request may succeed after a takeover.
@@ -171,13 +171,13 @@ internal sealed class CommandApplier
         return command switch
         {
             WriteCommand write => Write(write.Operation, ref state, index, buildResult, isKept),
-            CompactCommand compact => Compact(compact.Revision.Value, ref state),
-            SetFeatureLevelCommand set => SetFeatureLevel(set.Level, ref state),
+            CompactCommand compact => Compact(compact, ref state),
+            SetFeatureLevelCommand set => SetFeatureLevel(set, ref state),
             RetiredCommand => new Outcome(null, null),
             GrantLeaseCommand grant => Grant(grant, ref state, index),
             RevokeLeaseCommand revoke => Revoke(revoke, ref state, position),
             CheckpointLeasesCommand checkpoint => leases.Checkpoint(checkpoint, state, index, position.Term.Value),
-            AuthCommand auth => Auth.Apply(auth, decoded.Envelope, new Revision(state.Revision), index),
+            AuthCommand auth => Auth.Apply(auth, decoded.Envelope, state, index),
             AlarmCommand alarm => Alarms.Apply(alarm, new Revision(state.Revision), index),
             FollowCommand follow => Follow(follow, ref state, index),
         };
@@ -232,8 +232,9 @@ internal sealed class CommandApplier
         Following.Apply(command, ref state, index) ?? Slice.Paused((ref state, index) => Follow(command, ref state, index));
 
     // Like etcd: any revision up to the current one. A compaction uses no revision.
-    private static Outcome Compact(long revision, ref StateRecord state)
+    private static Outcome Compact(CompactCommand command, ref StateRecord state)
     {
+        var revision = command.Revision.Value;
         if (revision > state.Revision)
         {
             KeyspaceCoverage.FutureRevisionCompacted.Hit();
@@ -248,12 +249,13 @@ internal sealed class CommandApplier
         }
 
         KeyspaceCoverage.Compacted.Hit();
-        state = state with { Floor = revision };
+        state = state with { Floor = revision, CutEarlyMillis = command.IsEarly ? state.TimeMillis : state.CutEarlyMillis };
         return new Outcome(new CompactResult(new Revision(state.Revision)), null);
     }
 
-    private static Outcome SetFeatureLevel(uint level, ref StateRecord state)
+    private static Outcome SetFeatureLevel(SetFeatureLevelCommand command, ref StateRecord state)
     {
+        var level = command.Level;
         if (level > KeyspaceLimits.FeatureLevel)
             throw new FeatureLevelException(level);
         if (level < state.FeatureLevel)
@@ -262,7 +264,8 @@ internal sealed class CommandApplier
                 LutraError.InvalidArgument, $"Cannot lower the feature level from {state.FeatureLevel} to {level}.");
         }
 
-        state = state with { FeatureLevel = level };
+        var hasDefaults = state.FeatureLevel < KeyspaceLimits.HistoryFeatureLevel ? command.WithDefaultLimits : state.HasDefaultLimits;
+        state = state with { FeatureLevel = level, HasDefaultLimits = hasDefaults };
         return default;
     }
 

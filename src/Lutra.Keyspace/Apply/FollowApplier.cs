@@ -239,7 +239,13 @@ internal sealed class FollowApplier(
         writes.Reset();
         foreach (var (key, value) in kept)
             tables.Put(key, index, value);
-        state = StateRecord.Initial with { FeatureLevel = state.FeatureLevel, TimeMillis = state.TimeMillis, ClearedAt = index };
+        state = StateRecord.Initial with
+        {
+            FeatureLevel = state.FeatureLevel,
+            HasDefaultLimits = state.HasDefaultLimits,
+            TimeMillis = state.TimeMillis,
+            ClearedAt = index,
+        };
         stamps.Begin(newest: null);
         counter.Invalidate(index);
     }

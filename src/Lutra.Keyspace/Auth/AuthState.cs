@@ -129,8 +129,19 @@ internal sealed class AuthState
         return null;
     }
 
-    /// <summary>Whether <paramref name="stamp"/> is the <see cref="PasswordStamp"/> that the user has now.</summary>
-    internal bool HasPassword(string name, ulong stamp) => PasswordStamp.Is(stamp) && Users.TryGetValue(name, out var user) && PasswordStamp.Of(user) == stamp;
+    /// <summary>Whether <paramref name="stamp"/> is a <see cref="PasswordStamp"/> of the password that the user has now.</summary>
+    internal bool HasPassword(string name, ulong stamp) =>
+        Users.TryGetValue(name, out var user) && PasswordStamp.HasPasswordOf(stamp, user);
+
+    /// <summary>
+    /// Refuses a command that was authenticated before its user's last sign-out. The member that received it may not have known of that,
+    /// and checks the credentials again. Reads and streams are not concerned.
+    /// </summary>
+    internal Refusal? CheckSignOuts(in Caller caller) =>
+        IsEnabled && caller.Kind == CallerKind.User && Users.TryGetValue(caller.Name!, out var user) && user.SignOuts > 0
+        && PasswordStamp.Is(caller.AuthRevision) && caller.AuthRevision != PasswordStamp.Of(user)
+            ? new Refusal(LutraError.AuthRevisionOld, "A session of this user was signed out meanwhile. Nothing was changed: try again.")
+            : null;
 
     /// <summary>The parts of a range that an authenticated caller may read, in order.</summary>
     internal IReadOnlyList<KeyRange> ReadableWithin(in Caller caller, KeyRange range) =>

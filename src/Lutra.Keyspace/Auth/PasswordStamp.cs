@@ -4,7 +4,7 @@ namespace Lutra.Keyspace.Auth;
 
 /// <summary>
 /// Identifies the password that a user has, and takes the place of an auth revision in a command. Such a command survives changes of other
-/// users and of roles. It is the FNV-1a hash of the salted password hash, with a marker as its highest byte.
+/// users and of roles. It is the FNV-1a hash of the salted password hash plus the user's sign-outs, with a marker as its highest byte.
 /// </summary>
 internal static class PasswordStamp
 {
@@ -13,11 +13,17 @@ internal static class PasswordStamp
 
     public static bool Is(ulong authRevision) => (authRevision & ~HashBits) == Marker;
 
-    public static ulong Of(UserAccount user)
+    public static ulong Of(UserAccount user) => (unchecked(HashOf(user) + user.SignOuts) & HashBits) | Marker;
+
+    /// <summary>Whether the stamp was made with the password that the user has now, before or after any of its sign-outs.</summary>
+    public static bool HasPasswordOf(ulong stamp, UserAccount user) =>
+        Is(stamp) && (unchecked(stamp - HashOf(user)) & HashBits) <= user.SignOuts;
+
+    private static ulong HashOf(UserAccount user)
     {
         var hash = 14695981039346656037;
         foreach (var letter in user.PasswordHash)
             hash = unchecked((hash ^ letter) * 1099511628211);
-        return (hash & HashBits) | Marker;
+        return hash;
     }
 }

@@ -6,13 +6,27 @@ namespace Lutra.Keyspace.Commands;
 internal closed record Command;
 
 /// <summary>A put, a delete or a transaction.</summary>
-internal sealed record WriteCommand(Operation Operation) : Command;
+internal sealed record WriteCommand(Operation Operation) : Command
+{
+    /// <summary>It belongs to an undo or a revert, so the leader lets it use the space that other writes must leave.</summary>
+    public bool IsRevert { get; init; }
+}
 
 /// <summary>Makes revisions below <paramref name="Revision"/> unreadable.</summary>
-internal sealed record CompactCommand(Revision Revision) : Command;
+internal sealed record CompactCommand(Revision Revision) : Command
+{
+    /// <summary>A voter lacks room, and cuts history that its limits would keep. The state records the time.</summary>
+    public bool IsEarly { get; init; }
+}
 
 /// <summary>Later entries may use the features of <paramref name="Level"/>.</summary>
-internal sealed record SetFeatureLevelCommand(uint Level) : Command;
+internal sealed record SetFeatureLevelCommand(uint Level) : Command
+{
+    /// <summary>
+    /// Gives the history its default limits. It counts only in the entry that first reaches <see cref="Feature.History"/>.
+    /// </summary>
+    public bool WithDefaultLimits { get; init; }
+}
 
 /// <summary>Grants a lease; the proposer chooses its number.</summary>
 internal sealed record GrantLeaseCommand(long Lease, long TtlSeconds) : Command

@@ -68,6 +68,12 @@ internal static class CommandCodec
     /// <summary>Whether the command concerns users, roles or tokens, without decoding it.</summary>
     public static bool IsAuthCommand(ReadOnlySpan<byte> payload) => CommandHeader.ReadKind(payload) == CommandKind.Auth;
 
+    /// <summary>Whether the command is a write of an undo or a revert, without decoding it.</summary>
+    public static bool IsRevert(ReadOnlySpan<byte> payload) => CommandHeader.ReadKind(payload) == CommandKind.Revert;
+
+    /// <summary>Whether the command is a compaction for a voter that lacks room, without decoding it.</summary>
+    public static bool IsEarlyCompaction(ReadOnlySpan<byte> payload) => CommandHeader.ReadKind(payload) == CommandKind.CompactEarly;
+
     /// <summary>Whether the command grants, revokes or checkpoints leases, without decoding it.</summary>
     public static bool IsLeaseCommand(ReadOnlySpan<byte> payload) =>
         CommandHeader.ReadKind(payload) is CommandKind.GrantLease or CommandKind.GrantBoundLease or CommandKind.RevokeLease or CommandKind.CheckpointLeases;
@@ -166,14 +172,14 @@ internal static class CommandCodec
     {
         switch (kind)
         {
-            case CommandKind.Write:
-                return new WriteCommand(OperationCodec.Read(ref source, ref values, depth: 0));
-            case CommandKind.Compact:
-                return new CompactCommand(new Revision(source.VarintSigned()));
-            case CommandKind.SetFeatureLevel:
+            case CommandKind.Write or CommandKind.Revert:
+                return new WriteCommand(OperationCodec.Read(ref source, ref values, depth: 0)) { IsRevert = kind == CommandKind.Revert };
+            case CommandKind.Compact or CommandKind.CompactEarly:
+                return new CompactCommand(new Revision(source.VarintSigned())) { IsEarly = kind == CommandKind.CompactEarly };
+            case CommandKind.SetFeatureLevel or CommandKind.SetFeatureLevelWithDefaultLimits:
                 var level = source.Varint();
                 return level <= uint.MaxValue
-                    ? new SetFeatureLevelCommand((uint)level)
+                    ? new SetFeatureLevelCommand((uint)level) { WithDefaultLimits = kind != CommandKind.SetFeatureLevel }
                     : throw new FormatException($"invalid feature level {level}");
             case CommandKind.RetiredOpenSession or CommandKind.RetiredCloseSession:
                 source.Rest();
@@ -193,9 +199,9 @@ internal static class CommandCodec
 
     private static CommandKind KindOf(Command command) => command switch
     {
-        WriteCommand => CommandKind.Write,
-        CompactCommand => CommandKind.Compact,
-        SetFeatureLevelCommand => CommandKind.SetFeatureLevel,
+        WriteCommand write => write.IsRevert ? CommandKind.Revert : CommandKind.Write,
+        CompactCommand compact => compact.IsEarly ? CommandKind.CompactEarly : CommandKind.Compact,
+        SetFeatureLevelCommand set => set.WithDefaultLimits ? CommandKind.SetFeatureLevelWithDefaultLimits : CommandKind.SetFeatureLevel,
         GrantLeaseCommand grant => grant.IsBound ? CommandKind.GrantBoundLease : CommandKind.GrantLease,
         RevokeLeaseCommand => CommandKind.RevokeLease,
         CheckpointLeasesCommand => CommandKind.CheckpointLeases,

@@ -19,6 +19,9 @@ internal enum CommandKind : byte
     Alarm = 10,
     GrantBoundLease = 11,
     Follow = 12,
+    SetFeatureLevelWithDefaultLimits = 13,
+    CompactEarly = 14,
+    Revert = 15,
 }
 
 [Flags]

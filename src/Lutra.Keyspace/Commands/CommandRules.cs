@@ -21,6 +21,8 @@ internal static class CommandRules
     {
         WriteCommand write => OperationRules.Check(write.Operation, operationsMax),
         SetFeatureLevelCommand { Level: 0 } => Invalid("The feature level must be at least 1."),
+        SetFeatureLevelCommand { WithDefaultLimits: true, Level: < KeyspaceLimits.HistoryFeatureLevel } =>
+            Invalid($"Default limits need feature level {KeyspaceLimits.HistoryFeatureLevel}."),
         GrantLeaseCommand { Lease: 0 } or RevokeLeaseCommand { Lease: 0 } => Invalid("The lease ID must not be 0."),
         GrantLeaseCommand { TtlSeconds: < 1 } => Invalid("The lease TTL must be at least 1 second."),
         GrantLeaseCommand { TtlSeconds: > KeyspaceLimits.LeaseTtlSecondsMax } grant => new Refusal(

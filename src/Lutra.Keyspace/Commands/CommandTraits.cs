@@ -41,7 +41,10 @@ internal readonly struct CommandTraits(Feature feature, bool grows, RefusedBy re
     /// </summary>
     public static CommandTraits Of(Command command) => command switch
     {
-        WriteCommand write => new(Feature.Basic, grows: true, RefusedBy.Freeze | RefusedBy.Standby, write.Operation),
+        WriteCommand write =>
+            new(write.IsRevert ? Feature.Reverts : Feature.Basic, grows: true, RefusedBy.Freeze | RefusedBy.Standby, write.Operation),
+        CompactCommand { IsEarly: true } => new(Feature.History, grows: false, RefusedBy.Freeze | RefusedBy.Standby, operation: null),
+        SetFeatureLevelCommand { WithDefaultLimits: true } => new(Feature.History, grows: false, RefusedBy.None, operation: null),
         GrantLeaseCommand { IsBound: true } => new(Feature.BoundLeases, grows: true, RefusedBy.Freeze | RefusedBy.Standby, operation: null),
         GrantLeaseCommand => new(Feature.Basic, grows: true, RefusedBy.Freeze | RefusedBy.Standby, operation: null),
         RevokeLeaseCommand or CompactCommand => new(Feature.Basic, grows: false, RefusedBy.Freeze | RefusedBy.Standby, operation: null),

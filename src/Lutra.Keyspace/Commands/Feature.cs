@@ -20,4 +20,6 @@ internal sealed record Feature(uint Level, string Name, string Release)
     public static readonly Feature Quotas = new(KeyspaceLimits.QuotasFeatureLevel, "A quota for a prefix", "0.6.0");
     public static readonly Feature IssuerClaims =
         new(KeyspaceLimits.IssuerClaimsFeatureLevel, "An issuer with subject_claim or a nested groups_claim", "0.6.0");
+    public static readonly Feature History = new(KeyspaceLimits.HistoryFeatureLevel, "A record of the history's limits", "0.12.0");
+    public static readonly Feature Reverts = new(KeyspaceLimits.RevertsFeatureLevel, "A revert in a full store", "0.12.0");
 }

@@ -14,6 +14,9 @@ internal static class AuthRecords
 {
     public const byte There = 1, Gone = 2;
 
+    // A user, followed by its varint number of sign-outs.
+    private const byte WithSignOuts = 3;
+
     // Two bytes, and a byte string of one byte.
     private const int PermissionBytesMin = 4, NameBytesMin = 2;
 
@@ -53,10 +56,12 @@ internal static class AuthRecords
 
     public static void Write(ByteWriter target, UserAccount user)
     {
-        target.Byte(There);
+        target.Byte(user.SignOuts > 0 ? WithSignOuts : There);
         target.Byte(user.NoPassword ? (byte)1 : (byte)0);
         target.Bytes(Encoding.ASCII.GetBytes(user.PasswordHash));
         WriteNames(target, user.Roles);
+        if (user.SignOuts > 0)
+            target.Varint(user.SignOuts);
     }
 
     /// <summary>Null if the user was deleted.</summary>
@@ -65,7 +70,8 @@ internal static class AuthRecords
         if (IsGone(bytes.Span))
             return null;
         var source = new ByteReader(bytes);
-        Expect(source.Byte() == There, "unsupported format of a user record");
+        var layout = source.Byte();
+        Expect(layout is There or WithSignOuts, "unsupported format of a user record");
         var noPassword = source.Byte();
         Expect(noPassword <= 1, "a user record has unknown flags");
         var hash = Encoding.ASCII.GetString(source.Bytes().Span);
@@ -73,8 +79,10 @@ internal static class AuthRecords
         var roles = ReadNames(ref source, KeyspaceLimits.RolesOfUserMax);
         for (var at = 1; at < roles.Length; at++)
             Expect(NameOrder.Instance.Compare(roles[at - 1], roles[at]) < 0, "a user's roles are not in order");
+        var signOuts = layout == WithSignOuts ? source.Varint() : 0;
+        Expect(layout == There || signOuts > 0, "a user record counts no sign-out");
         source.ExpectEnd();
-        return new UserAccount(name, hash, noPassword == 1, roles);
+        return new UserAccount(name, hash, noPassword == 1, roles) { SignOuts = signOuts };
     }
 
     public static void WriteNames(ByteWriter target, ImmutableArray<string> names)

@@ -1,3 +1,4 @@
+using Lutra.Keyspace.Model;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Tables.Reading;
 
@@ -30,6 +31,12 @@ internal readonly record struct StateRecord(
     /// </summary>
     public ulong ClearedAt { get; init; }
 
+    /// <summary>The history is limited even without options. Never true below <see cref="KeyspaceLimits.HistoryFeatureLevel"/>.</summary>
+    public bool HasDefaultLimits { get; init; }
+
+    /// <summary>The log's time at which history was last cut for lack of room; 0 if it never was.</summary>
+    public long CutEarlyMillis { get; init; }
+
     private const byte Layout = 1;
 
     // Earlier releases refuse these. They would jump otherwise or not at all, and so would differ from the other members.
@@ -37,13 +44,29 @@ internal readonly record struct StateRecord(
     private const byte LayoutAwaitingJump = 4;
 
     private const byte LayoutCleared = 3;
+    private const byte LayoutWithLimits = 5;
 
     public StateRecord WithFloorAtMost(long floor) => this with { Floor = Math.Min(Floor, floor) };
 
+    /// <summary>The same state as the first one of a restored cluster.</summary>
+    /// <param name="jumps">Its revision jumps, so it has no history to protect, and gets the default limits.</param>
+    public StateRecord Restored(bool jumps) => this with
+    {
+        FeatureLevel = jumps ? Math.Max(FeatureLevel, KeyspaceLimits.HistoryFeatureLevel) : FeatureLevel,
+        HasDefaultLimits = jumps,
+        CutEarlyMillis = 0,
+    };
+
     public void Write(ByteWriter target)
     {
-        var awaiting = JumpsToMicroseconds ? LayoutAwaitingMicroseconds : LayoutAwaitingJump;
-        target.Byte(AwaitsJump ? awaiting : ClearedAt > 0 ? LayoutCleared : Layout);
+        var layout = this switch
+        {
+            { HasDefaultLimits: true } or { CutEarlyMillis: > 0 } => LayoutWithLimits,
+            { AwaitsJump: true } => JumpsToMicroseconds ? LayoutAwaitingMicroseconds : LayoutAwaitingJump,
+            { ClearedAt: > 0 } => LayoutCleared,
+            _ => Layout,
+        };
+        target.Byte(layout);
         target.Varint(Revision);
         target.Varint(Floor + 1);
         target.Varint((ulong)FeatureLevel);
@@ -52,29 +75,36 @@ internal readonly record struct StateRecord(
         target.Varint(0L);
         target.Varint(Leases);
         target.Varint(Keys);
-        if (ClearedAt > 0 && !AwaitsJump)
+        if (layout is LayoutCleared or LayoutWithLimits)
             target.Varint(ClearedAt);
+        if (layout != LayoutWithLimits)
+            return;
+        target.Flag(AwaitsJump);
+        target.Flag(HasDefaultLimits);
+        target.Varint(CutEarlyMillis);
     }
 
     public static StateRecord Read(ReadOnlyMemory<byte> bytes)
     {
         var source = new ByteReader(bytes);
         var layout = source.Byte();
-        if (layout is not (Layout or LayoutAwaitingMicroseconds or LayoutAwaitingJump or LayoutCleared))
-            throw new FormatException($"The tables use keyspace format {layout}; this version of Lutra supports formats 1 to 4.");
+        if (layout is < Layout or > LayoutWithLimits)
+            throw new FormatException($"The tables use keyspace format {layout}; this version of Lutra supports formats 1 to 5.");
         var (revision, floor, level) = (source.VarintSigned(), source.VarintSigned() - 1, source.VarintUInt32());
         var (timeMillis, idempotencyNumber) = (source.VarintSigned(), source.Varint());
         // 0.1.0 counted open sessions here.
         source.Varint();
         var record = new StateRecord(revision, floor, level, timeMillis, idempotencyNumber, Leases: source.VarintSigned(), Keys: source.VarintSigned());
-        var clearedAt = layout == LayoutCleared ? source.Varint() : 0;
-        source.ExpectEnd();
-        return record with
+        record = record with
         {
             AwaitsJump = layout is LayoutAwaitingJump or LayoutAwaitingMicroseconds,
             JumpsToMicroseconds = layout == LayoutAwaitingMicroseconds,
-            ClearedAt = clearedAt,
+            ClearedAt = layout is LayoutCleared or LayoutWithLimits ? source.Varint() : 0,
         };
+        if (layout == LayoutWithLimits)
+            record = record with { AwaitsJump = source.Flag(), HasDefaultLimits = source.Flag(), CutEarlyMillis = source.VarintSigned() };
+        source.ExpectEnd();
+        return record;
     }
 
     public static StateRecord Load(TableView tables) =>

@@ -7,6 +7,9 @@ namespace Lutra.Keyspace.Model;
 /// <param name="Roles">Sorted by <see cref="NameOrder"/>. May contain <c>root</c> although no such role was added.</param>
 internal sealed record UserAccount(string Name, string PasswordHash, bool NoPassword, ImmutableArray<string> Roles)
 {
+    /// <summary>How many of its sessions were signed out. It never decreases while the user exists.</summary>
+    public ulong SignOuts { get; init; }
+
     public bool IsRoot => Has(AccountRules.Root);
 
     public bool Has(string role) => Roles.BinarySearch(role, NameOrder.Instance) >= 0;

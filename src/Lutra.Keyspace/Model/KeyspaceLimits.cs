@@ -6,7 +6,7 @@ namespace Lutra.Keyspace.Model;
 internal static class KeyspaceLimits
 {
     /// <summary>The highest feature level that this build knows. A log entry that needs a higher one stops the node.</summary>
-    public const uint FeatureLevel = 7;
+    public const uint FeatureLevel = 8;
 
     /// <summary>From this level on entries name their caller and change users and roles.</summary>
     public const uint AuthFeatureLevel = 2;
@@ -55,6 +55,15 @@ internal static class KeyspaceLimits
 
     /// <summary>From this level on a prefix may have a quota.</summary>
     internal const uint QuotasFeatureLevel = 7;
+
+    /// <summary>From this level on the state says whether the history has default limits, and when it was last cut early.</summary>
+    internal const uint HistoryFeatureLevel = 8;
+
+    /// <summary>From this level on a write says whether it belongs to an undo or a revert.</summary>
+    internal const uint RevertsFeatureLevel = 8;
+
+    /// <summary>From this level on a user's record counts sign-outs, and the log refuses commands from before the last one.</summary>
+    internal const uint SignOutsFeatureLevel = 8;
 
     /// <summary>The limit for keys and for the ends of ranges.</summary>
     public const int KeyBytesMax = LutraLimits.KeySizeBytesMax;

@@ -74,6 +74,18 @@ internal sealed class HeldHistory
         }
     }
 
+    /// <summary>Ends the holds on compacted versions that no read has used since the previous call.</summary>
+    public void ExpireIdle()
+    {
+        lock (gate)
+        {
+            while (older.TryPeek(out var oldest) && (oldest.Floor.Readers == 0 || !oldest.Floor.WasUsed))
+                older.Dequeue().Floor.HasExpired = true;
+            foreach (var (floor, _) in older)
+                floor.WasUsed = false;
+        }
+    }
+
     /// <summary>Called after each state has been published.</summary>
     /// <param name="installations">See <see cref="Floor.Installations"/>.</param>
     /// <returns>Whether merges may now drop more.</returns>
@@ -115,6 +127,9 @@ internal sealed class HeldHistory
         public ulong ClearedAt => clearedAt;
 
         public int Readers { get; set; }
+
+        /// <summary>A read has gone on since the last <see cref="ExpireIdle"/>.</summary>
+        public bool WasUsed { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = true;
 
         public bool HasExpired { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
     }

@@ -46,6 +46,9 @@ internal sealed class HistoryHold : IDisposable
     /// <summary>Another hold on the same revisions, which expires at the same time.</summary>
     public HistoryHold Share() => new(tables, history, history.Hold(floor), installations);
 
+    /// <summary>Shows that the read has not stalled, as pinning does. Thread-safe.</summary>
+    public void Touch() => floor.WasUsed = true;
+
     /// <summary>Pins the newest tables for one slice of a read.</summary>
     /// <exception cref="LutraException">Unavailable: the held revisions are gone.</exception>
     public TableView Pin() => Checked(tables.Pin());
@@ -65,6 +68,7 @@ internal sealed class HistoryHold : IDisposable
 
     private TableView Checked(TableView view)
     {
+        Touch();
         try
         {
             if (floor.HasExpired || (tables.InstallationSteps != installations && !IsIn(StateRecord.Load(view))))

@@ -49,7 +49,7 @@ internal static class StateImport
                 throw new LutraException(LutraError.InvalidArgument, $"Revision {state.Revision} is too high for the requested revision jump.");
             revision = state.Revision + revisionJump;
             var bytes = new ByteWriter();
-            (state with { Revision = revision, Floor = revision, AwaitsJump = jump is null }).Write(bytes);
+            (state.Restored(jumps: jump != 0) with { Revision = revision, Floor = revision, AwaitsJump = jump is null }).Write(bytes);
             tables.Add(TableKeys.State, StateVersion(position.Index.Value, jump is null), bytes.Written);
         }
         tables.Finish(position);

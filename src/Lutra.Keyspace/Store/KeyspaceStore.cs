@@ -92,6 +92,12 @@ internal sealed class KeyspaceStore : IDisposable
     /// <inheritdoc cref="StateRecord.ClearedAt"/>
     internal ulong ClearedAt => Volatile.Read(ref published).State.ClearedAt;
 
+    /// <inheritdoc cref="StateRecord.HasDefaultLimits"/>
+    internal bool HasDefaultLimits => Volatile.Read(ref published).State.HasDefaultLimits;
+
+    /// <inheritdoc cref="StateRecord.CutEarlyMillis"/>
+    internal long CutEarlyMillis => Volatile.Read(ref published).State.CutEarlyMillis;
+
     /// <inheritdoc cref="HeldHistory.KeptFloor"/>
     internal long KeptFloor => held.KeptFloor;
 
@@ -285,6 +291,9 @@ internal sealed class KeyspaceStore : IDisposable
 
     /// <summary>For reads that pause. Take it before the view on which they begin. Thread-safe.</summary>
     internal HistoryHold Hold() => new(tables, held);
+
+    /// <inheritdoc cref="HeldHistory.ExpireIdle"/>
+    internal void ExpireIdleHolds() => held.ExpireIdle();
 
     /// <summary>
     /// Keeps the versions that later compactions discard, for a store in which a backup is replayed. Returns the revision from which all

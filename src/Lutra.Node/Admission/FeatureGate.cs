@@ -41,6 +41,7 @@ internal readonly record struct FeatureGate(uint? Level)
     {
         // An ordinary lease can replace a bound one, because it only lasts longer.
         GrantLeaseCommand { IsBound: true } grant when !Has(Feature.BoundLeases) => grant with { IsBound = false },
+        WriteCommand { IsRevert: true } write when !Has(Feature.Reverts) => write with { IsRevert = false },
         GrantTokenCommand { IsHashed: false } login when Has(Feature.HashedTokens) =>
             login with { RandomPart = TokenText.HashOf(login.RandomPart), IsHashed = true },
         _ => command,

@@ -45,7 +45,7 @@ internal sealed class CallerNode : ILutraClient
 
     public ILutraUsers Users => new CallerUsers(path.WaitingIfInside());
 
-    public ILutraHistory History => new CallerHistory(path.WaitingIfInside(), this);
+    public ILutraHistory History => new CallerHistory(path.WaitingIfInside(), new CallerNode(path) { IsReverting = true });
 
     /// <summary>The account that its calls are charged to.</summary>
     internal ClientAccount Client => path.Client;
@@ -54,6 +54,9 @@ internal sealed class CallerNode : ILutraClient
 
     /// <inheritdoc cref="UserHandler.IsRestricted"/>
     internal bool IsRestricted => path.Node.Running?.Users.IsRestricted(Caller) ?? false;
+
+    /// <summary>Its writes are those of an undo or a revert.</summary>
+    private bool IsReverting { get; init; }
 
     /// <inheritdoc cref="LeaseHandler.LeaseOf"/>
     internal long LeaseOf(WriteOptions options) => path.Node.Host.Leases.LeaseOf(options, Caller);
@@ -281,7 +284,7 @@ internal sealed class CallerNode : ILutraClient
     }
 
     private ValueTask<OperationResult> WriteAsync(Operation operation, WriteOptions options, CancellationToken cancellationToken) =>
-        RunAsync(new(operation, Client, Write: options), OperationRunner.WriteAsync, cancellationToken);
+        RunAsync(new(operation, Client, Write: options, IsRevert: IsReverting), OperationRunner.WriteAsync, cancellationToken);
 
     private ValueTask<TResult> RunAsync<TResult>(
         in OperationRequest request, RequestPath.Handler<OperationRequest, TResult> handler, CancellationToken cancellationToken)

@@ -3,20 +3,18 @@ using Lutra.Node.Replica.Maintenance;
 
 namespace Lutra.Node.Api;
 
-/// <summary>Compacts old revisions on the leader.</summary>
+/// <summary>Compacts by age or by the number of revisions, on the leader.</summary>
 internal sealed class Compactor : IDisposable
 {
     private readonly CancellationTokenSource stop = new();
     private readonly CallerNode node;
     private readonly TimeProvider time = TimeProvider.System;
     private readonly Action<NodeEvent>? log;
-    private readonly string reason;
 
     /// <param name="revisionAt">Given the time since the start, returns the revision to compact up to, or 0.</param>
-    /// <param name="reason">Ends the log message.</param>
-    private Compactor(CallerNode node, TimeSpan interval, Func<TimeSpan, long> revisionAt, Action<NodeEvent>? log, string reason = "")
+    private Compactor(CallerNode node, TimeSpan interval, Func<TimeSpan, long> revisionAt, Action<NodeEvent>? log)
     {
-        (this.node, this.log, this.reason) = (node, log, reason);
+        (this.node, this.log) = (node, log);
         _ = RunAsync(interval, revisionAt);
     }
 
@@ -35,16 +33,6 @@ internal sealed class Compactor : IDisposable
 
         long RevisionAt(TimeSpan now) => IsLeader(node) ? schedule.NextCompaction(now, node.Revision.Value, expiredRevision()) : 0;
     }
-
-    /// <param name="excessRevision">See <see cref="HistorySize.ExcessRevision"/>.</param>
-    public static Compactor StartForSize(CallerNode node, Func<long> excessRevision, Action<NodeEvent>? log) => new(
-        node, node.Options.Tuning.HistoryCheckInterval, _ => IsLeader(node) ? excessRevision() : 0, log,
-        $", because the history exceeded {node.Options.Names[OptionTable.AutoCompactionSize]}");
-
-    /// <param name="revisionForRoom">See <see cref="HistorySize.RevisionForRoom"/>. Writes are waiting for it.</param>
-    public static Compactor StartForRoom(CallerNode node, Func<long> revisionForRoom, Action<NodeEvent>? log) => new(
-        node, TimeSpan.FromMilliseconds(250), _ => IsLeader(node) ? revisionForRoom() : 0,
-        line => log?.Invoke(line with { Level = NodeEventLevel.Warning }), ", because the disk or the quota is nearly full");
 
     public void Dispose() => stop.Cancel();
 
@@ -74,7 +62,7 @@ internal sealed class Compactor : IDisposable
         try
         {
             await node.CompactAsync(new Revision(upTo), stop.Token).ConfigureAwait(false);
-            log?.Invoke(new NodeEvent(NodeEventLevel.Information, $"Compacted up to revision {upTo}{reason}"));
+            log?.Invoke(new NodeEvent(NodeEventLevel.Information, $"Compacted up to revision {upTo}"));
         }
         catch (LutraException refused)
         {

@@ -381,8 +381,6 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IMeasuredStore, ID
     {
         await Lifecycle.StartedOrStopped.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         using var byAge = Compactor.Start(inside, () => Running?.ExpiredRevision ?? 0, log);
-        using var bySize = Compactor.StartForSize(inside, () => Running?.ExcessRevision ?? 0, log);
-        using var forRoom = Compactor.StartForRoom(inside, () => Running?.RevisionForRoom ?? 0, log);
         using var clock = testClock;
 
         // The program lutra takes no locks through its own node.

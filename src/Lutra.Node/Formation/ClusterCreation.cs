@@ -188,8 +188,6 @@ internal sealed class ClusterCreation(FormationState state, Random random, Actio
         var cluster = new ClusterId(new UInt128(Draw(), Draw()));
         if (state.Self.BaseState != 0)
             cluster = RevisionClock.Stamp(cluster, state.Self.WallMillis());
-        else if (state.Self.LimitsNewClusters)
-            cluster = HistoryLimits.Mark(cluster);
         return new ClusterProposal(ballot, cluster, new Configuration(members, []));
     }
 

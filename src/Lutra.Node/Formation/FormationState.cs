@@ -125,9 +125,6 @@ internal sealed record LocalNode(NodeId Node, Label Label, string PeerAddress, s
     /// <summary>A reason from outside not to create an empty cluster now, or null.</summary>
     public Func<string?> Objection { get; init; } = static () => null;
 
-    /// <summary>An empty cluster gets the <see cref="HistoryLimits.Mark"/>.</summary>
-    public bool LimitsNewClusters { get; init; }
-
     /// <inheritdoc cref="Hello.Attributes"/>
     public string Attributes { get; init; } = "";
 

@@ -23,6 +23,7 @@ internal static class CoveragePoints
     public static readonly Mark AppendNotTakenForWantOfRoom = new(MarkClass.Common);
     public static readonly Mark RoomChanged = new(MarkClass.Common);
     public static readonly Mark BackupBaseWritten = new(MarkClass.Common);
+    public static readonly Mark HistoryCutForRoom = new(MarkClass.Rare);
     public static readonly Mark AllTablesMerged = new(MarkClass.Common);
     public static readonly Mark TakenWithoutRoom = new(MarkClass.Common);
     public static readonly Mark ForwardReplyOfAnotherTime = new(MarkClass.Common);

@@ -17,6 +17,30 @@ internal sealed class HistoryEstimate
     /// <summary>The part that is older versions and tombstones.</summary>
     public long OldBytes { get; }
 
+    /// <summary>The length of the tables that were sampled.</summary>
+    public long TableBytes { get; init; }
+
+    /// <summary>The space that one sampled block represents, and so the least error to expect.</summary>
+    public long ResolutionBytes { get; init; }
+
+    /// <summary>The log index up to which they and their memtables had entries.</summary>
+    public ulong AppliedIndex { get; init; }
+
+    /// <summary>
+    /// The highest version to compact up to so that at least <paramref name="bytes"/> of <see cref="OldBytes"/> remain; 0 if none.
+    /// </summary>
+    public ulong FloorToSpare(long bytes)
+    {
+        var keptBytes = 0.0;
+        foreach (var entry in newestFirst)
+        {
+            keptBytes += entry.IsIndex ? 0 : entry.Bytes;
+            if (keptBytes >= bytes)
+                return entry.FreedAt - 1;
+        }
+        return 0;
+    }
+
     /// <summary>The lowest version to compact up to so that at most <paramref name="bytes"/> remain; 0 if all of it fits.</summary>
     public ulong FloorToKeep(long bytes)
     {

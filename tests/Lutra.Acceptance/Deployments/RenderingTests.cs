@@ -155,6 +155,21 @@ public sealed class RenderingTests
         Assert.Contains(message, output, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("replicas=3", "retention=30d size=1024MiB")]
+    [InlineData("persistence.size=1.5Ti", "retention=30d size=157286MiB")]
+    [InlineData("quota=2Gi", "retention=30d size=512MiB")]
+    [InlineData("retention.size=0", "retention=30d size=0")]
+    [InlineData("retention.keep=0", "retention=0")]
+    [InlineData("retention.keep=90d", "retention=90d")]
+    public void The_history_gets_a_size_unless_its_retention_was_chosen(string values, string expected)
+    {
+        Tools.Require("helm");
+        var (_, output) = Tool.Run("helm", "template", "lutra", $"{Deploy}/helm/lutra", $"--set={values}");
+        var limits = output.Split('\n').Select(line => line.Split("- --auto-compaction-")).Where(parts => parts.Length == 2).Skip(1);
+        Assert.Equal(expected, string.Join(' ', limits.Select(parts => parts[1].Trim())));
+    }
+
     /// <summary>Drops Helm's log, and empty lines, which differ between its versions.</summary>
     private static string Render(string option)
     {

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
-using Lutra.Acceptance.Processes;
+using System.Text.Json.Nodes;
 
 namespace Lutra.Acceptance.Upgrades;
 
@@ -35,41 +35,35 @@ public sealed class RollingUpgradeTests
         Assert.InRange((await cluster.Client.LeasesAsync()).Length, 0, Interruptions * writing.Length);
     }
 
-    /// <summary>The changelog says that this upgrade can be taken back.</summary>
+    /// <summary>The changelog says that a node can go back until the last one is upgraded.</summary>
     [Fact]
-    public async Task A_finished_upgrade_is_taken_back_under_load_without_losing_a_write()
+    public async Task An_upgrade_is_taken_back_under_load_until_its_last_node_raises_the_level()
     {
         var (old, upgraded) = (await OldRelease.ProgramAsync(), LutraProcess.Program);
-        using var folder = new ProcessFolder();
-        var backup = Path.Combine(folder.Path, "backup");
-        await using var cluster = await RealCluster.StartAsync(3, old, "--memtable-size=65536", $"--backup-to={backup}");
-
-        // The restarts follow each other too quickly for a first base copy.
-        await Poll.UntilAsync(async () => (await LutraProcess.RunAsync("backup", "verify", backup)).ExitCode == 0);
+        await using var cluster = await RealCluster.StartAsync(3, old, "--memtable-size=65536");
         using var stop = new CancellationTokenSource();
         var written = new ConcurrentDictionary<string, string>();
         var writing = Task.WhenAll(Enumerable.Range(0, 4).Select(writer => WriteAsync(cluster.Client, writer, written, stop.Token)));
 
-        foreach (var node in cluster.All)
-            await ReplaceAsync(cluster, written, node, upgraded);
-        var lease = (await cluster.Client.GrantLeaseAsync(3600)).Lease;
-        var once = await cluster.Client.PutAsync("once", "", new WriteOptions("the same request"));
-        await RunAsync(upgraded, "user", "add", "alice:secret");
-        await cluster.Client.CompactAsync(once.Revision);
-        foreach (var node in cluster.All)
-            await ReplaceAsync(cluster, written, node, old);
+        foreach (var program in (string[][])[upgraded, old, upgraded])
+        {
+            await ReplaceAsync(cluster, written, 0, program);
+            await ReplaceAsync(cluster, written, 1, program);
+        }
+
+        Assert.Equal(7, await LevelAsync(cluster));
+        await ReplaceAsync(cluster, written, 2, upgraded);
+        await Poll.UntilAsync(async () => await LevelAsync(cluster) == 8);
 
         await stop.CancelAsync();
         await writing;
         await AssertStoredAsync(cluster, written);
-        Assert.Contains(lease, await cluster.Client.LeasesAsync());
-        Assert.Equal(once.Revision, (await cluster.Client.PutAsync("once", "", new WriteOptions("the same request"))).Revision);
-        Assert.Contains("alice", await RunAsync(old, "user", "list"), StringComparison.Ordinal);
-        await cluster.Client.PutAsync("after", "the way back");
-        await LutraProcess.SucceedAsync([.. old, "backup", "verify", backup]);
+    }
 
-        Task<string> RunAsync(string[] program, params string[] command) =>
-            LutraProcess.SucceedAsync([.. program, .. command, $"--endpoints={cluster.Endpoints}", "--timeout=60"]);
+    internal static async Task<int> LevelAsync(RealCluster cluster)
+    {
+        using var http = new HttpClient();
+        return (int)JsonNode.Parse(await http.GetStringAsync(new Uri(cluster.Url(0), "status")))!["feature_level"]!;
     }
 
     private static async Task ReplaceAsync(RealCluster cluster, ConcurrentDictionary<string, string> written, int node, string[] program)

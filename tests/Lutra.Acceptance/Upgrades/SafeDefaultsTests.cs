@@ -41,9 +41,18 @@ public sealed class SafeDefaultsTests
     }
 
     [Fact]
-    public async Task An_old_store_keeps_its_history_when_a_replaced_member_leads()
+    public async Task An_old_store_keeps_its_history_when_a_replaced_member_leads_and_after_the_upgrade()
     {
-        await using var cluster = await RealCluster.StartAsync(3, await OldRelease.ProgramAsync(), "--quota=4MiB");
+        // The previous release gives a restored cluster no limits.
+        var old = await OldRelease.ProgramAsync();
+        await using var source = await RealCluster.StartAsync(1, program: old);
+        await using var cluster = new RealCluster(new ClusterOptions(3)) { Program = old, More = ["--quota=4MiB"] };
+        var snapshot = Path.Combine(source.Folder, "store.lutra");
+        await LutraProcess.SucceedAsync([.. old, "snapshot", "save", snapshot, $"--endpoints={source.Endpoints}"]);
+        foreach (var node in cluster.All)
+            await LutraProcess.SucceedAsync([.. old, "snapshot", "restore", snapshot, $"--id={node + 1}", $"--dir={cluster.Folder}"]);
+        cluster.StartAll();
+        await cluster.ReadyAsync();
         var first = await cluster.Client.PutAsync("status", "first");
         cluster.Program = LutraProcess.Program;
         cluster.Kill(0);
@@ -51,14 +60,18 @@ public sealed class SafeDefaultsTests
         await cluster.Client.ChangeMembersAsync(new ReplaceMember("1"));
         cluster.Start(0, "--join", "--leader-priority=1");
         await Poll.UntilAsync(async () => await cluster.LeaderAsync() == 0);
+        await AssertKeepsHistoryAsync(cluster, first.Revision);
 
+        await RestartAsync(cluster, 1, []);
+        await RestartAsync(cluster, 2, []);
+        await Poll.UntilAsync(async () => await RollingUpgradeTests.LevelAsync(cluster) == 8);
         await AssertKeepsHistoryAsync(cluster, first.Revision);
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task The_history_of_an_etcd_is_kept_after_a_restore_and_after_a_takeover(bool isRestored)
+    public async Task The_history_of_an_etcd_is_kept_after_a_restore_and_has_limits_after_a_takeover(bool isRestored)
     {
         await using var etcd = await RealEtcd.StartAsync();
         var first = await etcd.Client.PutAsync("status", "first");
@@ -75,22 +88,24 @@ public sealed class SafeDefaultsTests
         }
 
         await RestartAsync(lutra, 0, []);
-        await AssertKeepsHistoryAsync(lutra, first.Revision);
+        await (isRestored ? AssertKeepsHistoryAsync(lutra, first.Revision) : OverwriteAsync(lutra));
     }
 
-    /// <summary>Overwrites a key at the first node, which must lead, until the quota of 4 MiB is full.</summary>
-    private static async Task AssertKeepsHistoryAsync(RealCluster cluster, Revision first)
+    /// <summary>Overwrites a key at the first node with three times the quota of 4 MiB.</summary>
+    private static async Task OverwriteAsync(RealCluster cluster)
     {
         await cluster.ReadyAsync(0);
         var (random, value) = (new Random(1), new byte[200_000]);
-        var full = await Assert.ThrowsAsync<LutraException>(async () =>
+        for (var put = 0; put < 60; put++)
         {
-            for (var put = 0; put < 60; put++)
-            {
-                random.NextBytes(value);
-                await cluster.ClientOf(0).PutAsync(new PutOperation("status"u8.ToArray(), value));
-            }
-        });
+            random.NextBytes(value);
+            await cluster.ClientOf(0).PutAsync(new PutOperation("status"u8.ToArray(), value));
+        }
+    }
+
+    private static async Task AssertKeepsHistoryAsync(RealCluster cluster, Revision first)
+    {
+        var full = await Assert.ThrowsAsync<LutraException>(() => OverwriteAsync(cluster));
         Assert.Equal(LutraError.NoSpace, full.Error);
         string[] read = ["get", "status", $"--at={first.Value}", $"--endpoints={cluster.Endpoints}", "--timeout=60"];
         Assert.Equal("first", await LutraProcess.LineAsync(read));

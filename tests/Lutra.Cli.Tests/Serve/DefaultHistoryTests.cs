@@ -20,22 +20,33 @@ public sealed class DefaultHistoryTests : IDisposable
     [InlineData("auto-compaction-retention", "0", 0, 0)]
     [InlineData("auto-compaction-size", "0", 30 * 24, 0)]
     [InlineData("auto-compaction-size", "7MiB", 30 * 24, 7)]
-    public void Only_a_new_cluster_gets_the_limits_that_were_not_given(string option, string value, int hours, long megabytes)
+    public void The_defaults_are_the_limits_that_were_not_given(string option, string value, int hours, long megabytes)
     {
         List<string> errors = [];
         var source = new SettingSource(new Dictionary<string, string> { [option] = value }, _ => null, null, errors);
         var node = ServeOptions.From(source, errors).Node;
         Assert.Empty(errors);
 
-        var limits = HistoryLimits.Of(node, HistoryLimits.Mark(Old), diskBytes: 1000 << 20);
+        var limits = HistoryLimits.WithDefaults(node, diskBytes: 1000 << 20);
         Assert.Equal((hours, megabytes), ((int)(limits.Age?.TotalHours ?? 0), limits.Bytes >> 20));
-        Assert.Equal(HistoryLimits.Of(node), HistoryLimits.Of(node, Old, 1000 << 20));
-        Assert.Equal(HistoryLimits.Of(node), HistoryLimits.Of(node with { Mode = NodeMode.Etcd }, HistoryLimits.Mark(Old), 1000 << 20));
+        Assert.Equal(HistoryLimits.Of(node), HistoryLimits.WithDefaults(node with { Mode = NodeMode.Etcd }, 1000 << 20));
+    }
+
+    [Theory]
+    [InlineData(0, 0, 100)]
+    [InlineData(200, 0, 20)]
+    [InlineData(0, 500, 100)]
+    [InlineData(200, 7, 7)]
+    public void The_minimum_is_a_tenth_of_the_disk_or_the_quota_unless_the_limit_is_smaller(long quota, long limit, long megabytes)
+    {
+        var node = new LutraNodeOptions { QuotaBytes = quota << 20, HistoryRetentionBytes = limit << 20 };
+        Assert.Equal(megabytes << 20, HistoryLimits.WithDefaults(node, 1000 << 20).MinimumBytes(node, 1000 << 20));
     }
 
     [Fact]
-    public void The_mark_of_a_new_cluster_never_changes() =>
-        Assert.Equal("9ac4298a6273cdeffedcba9876543210", $"{HistoryLimits.Mark(Old).Value:x32}");
+    public void The_mark_of_0_11_0_is_recognised() => Assert.Equal(
+        (true, false),
+        (HistoryLimits.IsMarked(new(new UInt128(0x9ac4298a6273cdef, 0xfedcba9876543210))), HistoryLimits.IsMarked(Old)));
 
     [Fact]
     [CheckTier]

@@ -106,8 +106,8 @@ public sealed class StateInTablesTests : IDisposable
         var bytes = new ByteWriter();
         StateRecord.Initial.Write(bytes);
         var later = bytes.Written.ToArray();
-        later[0] = 5;
-        Assert.Contains("format 5", Assert.Throws<FormatException>(() => StateRecord.Read(later)).Message, StringComparison.Ordinal);
+        later[0] = 6;
+        Assert.Contains("format 6", Assert.Throws<FormatException>(() => StateRecord.Read(later)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

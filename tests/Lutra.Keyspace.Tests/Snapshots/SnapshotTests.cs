@@ -18,7 +18,7 @@ public sealed class SnapshotTests
         Assert.Contains("b=leased", before, StringComparison.Ordinal);
         Assert.Equal(position, restored.Store.Applied);
         Assert.Equal(fixture.Store.LogTimeMillis, restored.Store.LogTimeMillis);
-        Assert.Equal(1u, restored.Store.FeatureLevel);
+        Assert.Equal((8u, true), (restored.Store.FeatureLevel, restored.Store.HasDefaultLimits));
         using (var view = restored.Store.Pin())
         {
             Assert.Equal([7, -9], view.Leases(0, 10).Select(lease => lease.Lease));

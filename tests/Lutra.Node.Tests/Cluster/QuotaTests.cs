@@ -17,7 +17,8 @@ public sealed class QuotaTests
     [InlineData(3)]
     public void A_store_that_came_to_its_quota_is_read_and_cleared_and_takes_writes_again(int nodes)
     {
-        var cluster = Started(seed: (ulong)nodes, nodes, options => options with { QuotaBytes = QuotaBytes });
+        var cluster = Started(
+            seed: (ulong)nodes, nodes, options => options with { QuotaBytes = QuotaBytes, HistoryRetention = TimeSpan.Zero });
         for (var round = 0; round < 4; round++)
         {
             Assert.All(cluster.Nodes, node => Assert.True(node.Loop!.Replica!.Maintenance.Space.HasRoom));
@@ -152,6 +153,7 @@ public sealed class QuotaTests
         for (var key = 0; key < 5; key++)
             Assert.True(Write(cluster, follower, Delete($"key{key}")).IsDone);
         Compact(cluster);
+        KeepReading();
 
         Response? waiting = null;
         follower.Requests.Write(Put("waiting"), idempotencyKey: null, response => waiting = response);
@@ -166,6 +168,12 @@ public sealed class QuotaTests
         reader.Dispose();
         cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
         cluster.MustPut(follower, "later", Value);
+
+        void KeepReading()
+        {
+            reader.Touch();
+            cluster.Scheduler.After(TimeSpan.FromMilliseconds(300), KeepReading);
+        }
     }
 
     private static void Compact(SimulatedCluster cluster) =>

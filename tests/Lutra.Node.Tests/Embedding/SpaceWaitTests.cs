@@ -17,6 +17,7 @@ public sealed class SpaceWaitTests : IDisposable
         var value = Incompressible.Text(700_000);
         await node.PutAsync("old/1", value);
         using var reader = node.Host.Keyspace.Hold();
+        await using var progress = new Timer(_ => reader.Touch(), null, dueTime: 0, period: 50);
 
         // The quota is measured at each tick, so it may miss a put that was being applied then.
         Task waiting = Task.CompletedTask;

@@ -22,6 +22,7 @@ public sealed class CommandTraitsTests
     private const string AwaitsFollowing = "Following needs release 0.4.0";
     private const string AwaitsAccounts = "Applying accounts needs release 0.5.0";
     private const string AwaitsQuotas = "A quota for a prefix needs release 0.6.0";
+    private const string AwaitsHistory = "A record of the history's limits needs release 0.12.0";
     private const string AwaitsClaims = "An issuer with subject_claim or a nested groups_claim needs release 0.6.0";
 
     private static readonly PutOperation Put = new("k"u8.ToArray(), "v"u8.ToArray());
@@ -46,6 +47,9 @@ public sealed class CommandTraitsTests
         new(new CompactCommand(new Revision(1)), 1, "frozen standby"),
         new(new SetFeatureLevelCommand(1), 1, ""),
         new(new RetiredCommand(), 1, ""),
+        new(new WriteCommand(Put) { IsRevert = true }, 8, "full frozen standby"),
+        new(new CompactCommand(new Revision(1)) { IsEarly = true }, 8, "frozen standby", AwaitsHistory),
+        new(new SetFeatureLevelCommand(8) { WithDefaultLimits = true }, 8, "", AwaitsHistory),
 
         new(new GrantLeaseCommand(1, 10), 1, "full frozen standby"),
         new(BoundLease, 4, "full frozen standby"),

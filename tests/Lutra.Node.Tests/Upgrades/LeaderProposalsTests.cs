@@ -11,7 +11,7 @@ public sealed class LeaderProposalsTests
 {
     private readonly KeyspaceStore keyspace = EmptyKeyspace.Open();
     private readonly RaftNode raft;
-    private readonly LeaderProposals proposals;
+    private LeaderProposals proposals;
     private uint readByAll = KeyspaceLimits.FeatureLevel - 1;
 
     public LeaderProposalsTests()
@@ -44,6 +44,33 @@ public sealed class LeaderProposalsTests
         Assert.Equal([level], Raised());
         Assert.Equal(isProposed, proposals.Propose(new AlarmCommand(new Alarm(1, AlarmKind.NoSpace), Raises: true)));
         Assert.Equal(isProposed, Committed().Count > 0);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_upgraded_cluster_has_the_default_limits_only_if_it_had_them_even_while_its_leader_replays_the_log(bool isMarked)
+    {
+        Committed().ForEach(entry => keyspace.Apply(entry, wantResult: false));
+        raft.Propose(proposals.Encode(new SetFeatureLevelCommand(7), Caller.Nobody));
+        raft.Propose(proposals.Encode(new WriteCommand(new PutOperation("k"u8.ToArray(), default)), Caller.Nobody));
+        proposals = new(raft, keyspace, () => 8, origin: 8, new NodeClock(TimeProvider.System))
+        {
+            IsMarked = isMarked,
+            LimitsNewCluster = true,
+        };
+
+        Assert.Equal([7u], Committed().Select(Replay).OfType<SetFeatureLevelCommand>().Select(set => set.Level));
+        keyspace.Publish();
+        Assert.Equal([8u], Raised());
+        Assert.Equal(isMarked, keyspace.HasDefaultLimits);
+
+        Command Replay(Entry entry)
+        {
+            proposals.Tick();
+            keyspace.Apply(entry, wantResult: false);
+            return CommandCodec.Decode(entry.Payload).Command;
+        }
     }
 
     private uint[] Raised()

@@ -37,6 +37,9 @@ public sealed class OldClusterTests : IAsyncLifetime
         })));
         await members[0].Host.Writes.WaitForFeatureLevelAsync(KeyspaceLimits.FeatureLevel, CancellationToken.None);
 
+        // Only 0.11.0 and later create a cluster with limits, and an upgrade adds none.
+        Assert.Equal(Version.Parse(release) >= new Version(0, 11), members[0].Host.Keyspace.HasDefaultLimits);
+
         // The single node was given the same keys, and OldDataTests knows their values.
         var expected = await ContentsAsync(single);
         Assert.InRange(expected.Length, 303, int.MaxValue);

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Lutra.Node.Model.Options;
 using Lutra.Node.Model.Reports;
 
@@ -47,7 +48,7 @@ public sealed class HistorySizeTests
         await FillAsync(node, "live/", keys: 150, valueBytes: 20_000);
         await Poll.UntilAsync(() => node.Host.Ask(
             (loop, _) => loop.Replica!.Maintenance.History.ProtectedRevision == node.Revision.Value, CancellationToken.None));
-        Assert.Equal((0, 0), (node.Host.ExcessRevision, node.CompactRevision.Value));
+        await AssertNoCompactionAsync(node);
 
         var deleted = await node.DeleteAsync(new DeleteOperation(KeyRange.All));
         await Poll.UntilAsync(() => node.CompactRevision == deleted.Revision);
@@ -61,7 +62,7 @@ public sealed class HistorySizeTests
             await FillAsync(node, "hot/", keys: 10, valueBytes: 20_000);
 
         await Poll.UntilAsync(async () => (await ReportAsync(node)).Tables.OldBytes > 2 * LimitBytes);
-        Assert.Equal((0, 0), (node.Host.ExcessRevision, node.CompactRevision.Value));
+        await AssertNoCompactionAsync(node);
     }
 
     [Fact]
@@ -90,6 +91,13 @@ public sealed class HistorySizeTests
     public void A_size_that_lacks_its_unit_is_refused() => Assert.Equal(
         "HistoryRetentionBytes is 2 bytes, but must be 0 or at least 1MiB.",
         Assert.Single(new LutraNodeOptions { HistoryRetentionBytes = 2 }.Errors()));
+
+    private static async Task AssertNoCompactionAsync(LutraNode node)
+    {
+        var checks = Stopwatch.StartNew();
+        await Poll.UntilAsync(() => node.CompactRevision.Value > 0 || checks.Elapsed > 5 * Quick.HistoryCheckInterval);
+        Assert.Equal(0, node.CompactRevision.Value);
+    }
 
     private static async Task<StateReport> ReportAsync(LutraNode node) => (await node.ReportAsync(TimeSpan.FromMinutes(1))).State!;
 

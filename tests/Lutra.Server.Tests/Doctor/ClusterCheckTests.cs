@@ -281,6 +281,21 @@ public sealed class ClusterCheckTests
     public void Advice_names_a_cause_that_is_easily_overlooked(string fault, string cause) =>
         Assert.Contains(cause, Assert.Single(Check($"{Healthy},{fault}")).Advice, StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData(3_600_000, true)]
+    [InlineData(90_000_000, false)]
+    public void History_that_was_cut_early_is_reported_for_a_day(long agoMillis, bool isReported) => Assert.Equal(
+        isReported ? ["history_cut"] : [],
+        Check($"{Healthy},\"history_cut_early\":{Now - agoMillis}").Select(finding => finding.Code));
+
+    [Fact]
+    public void A_member_that_history_has_filled_is_told_how_to_be_replaced()
+    {
+        const string Full = "\"disk_full\":true,\"disk_total\":1000,\"history_bytes\":500";
+        var findings = Check($"{Healthy},\"revision\":9000", $"{Healthy},\"revision\":9000", $"{Healthy},{Full}");
+        Assert.Equal("lutra member replace 3", Assert.Single(findings, finding => finding.Code == "disk_space").Command);
+    }
+
     [Fact]
     public void The_summary_has_the_versions_and_the_feature_level()
     {

@@ -71,6 +71,24 @@ which are restored into another one do not dial the original cluster.
 {{ if kindIs "string" . }}{{ . }}{{ else }}{{ int64 . }}{{ end }}
 {{- end }}
 
+{{/* The number of bytes in a size such as 1.5Gi or 500MB. As for the nodes, units are powers of 1024. */}}
+{{- define "lutra.bytes" -}}
+{{- $size := include "lutra.scalar" . }}
+{{- $units := dict "" 1 "K" 1024 "M" 1048576 "G" 1073741824 "T" 1099511627776 }}
+{{- mulf (regexFind "^[0-9.]+" $size) (get $units (regexFind "[KMGT]" $size)) | int64 }}
+{{- end }}
+
+{{/* With keep: auto the chart passes a size itself, because its oldest clusters have no default one, and 30 days could fill a volume. */}}
+{{- define "lutra.historySize" -}}
+{{- $size := include "lutra.scalar" (dig "size" "" .Values.retention) }}
+{{- if and (eq $size "") (eq (include "lutra.scalar" .Values.retention.keep) "auto") }}
+{{- $size = div (include "lutra.bytes" .Values.persistence.size) 10 }}
+{{- with include "lutra.bytes" (.Values.quota | default 0) | int64 }}{{ $size = min $size (div . 4) }}{{ end }}
+{{- $size = printf "%dMiB" (max 1 (div $size 1048576)) }}
+{{- end }}
+{{- $size }}
+{{- end }}
+
 {{/*
 Immutable, because a rendering without access to the cluster generates new contents, which must not replace those in use.
 Kept like the volumes, because clients, stored data and pods that are not updated yet depend on it.

@@ -122,10 +122,10 @@ spec:
             {{- end }}
             - --auto-compaction-mode={{ .Values.retention.mode }}
             {{- with include "lutra.scalar" .Values.retention.keep }}
-            - --auto-compaction-retention={{ . }}
+            - --auto-compaction-retention={{ eq . "auto" | ternary "30d" . }}
             {{- end }}
-            {{- with .Values.retention.size }}
-            - --auto-compaction-size={{ include "lutra.scalar" . }}
+            {{- with include "lutra.historySize" . }}
+            - --auto-compaction-size={{ . }}
             {{- end }}
             {{- with .Values.memoryLimit }}
             - --memory-limit={{ include "lutra.scalar" . }}

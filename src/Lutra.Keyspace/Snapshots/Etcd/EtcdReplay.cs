@@ -158,7 +158,7 @@ internal sealed class EtcdReplay : IDisposable
             : KeyspaceLimits.AuthFeatureLevel;
         var state =
             StateRecord.Initial with { Revision = Revision.Value, Floor = Floor, FeatureLevel = level, Leases = Leases, Keys = Keys };
-        (state with { AwaitsJump = AwaitsJump }).Write(value);
+        (state.Restored(jumps: revisionJump != 0) with { AwaitsJump = AwaitsJump }).Write(value);
         tables.Put(TableKeys.State, StateImport.StateVersion(index, AwaitsJump), value.Written);
         foreach (var (key, record) in AuthTable.EntriesOf(reader.Auth))
             tables.Put(key, index, record);

@@ -4,6 +4,7 @@ using Lutra.Keyspace.History;
 using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Ranges;
 using Lutra.Keyspace.Reads;
+using Lutra.Node.Api.Host;
 using Lutra.Node.Api.Results;
 using Lutra.Recipes.History;
 
@@ -29,9 +30,9 @@ internal sealed class CallerHistory(RequestPath path, ILutraClient store, Func<I
         ReadAsync(query.Range, options, (state, _) => new DiffCursor(query, state.Revision, state.Floor), cursor => HandOverAsync(cursor.ToPage(), static each => [each.Before, each.After]), cancellationToken);
 
     // A narrower range must be readable as a whole: else refusals would reveal which keys it has.
-    public ValueTask<HistoryPage<KeyUndo>> UndoPageAsync(UndoRequest request, CancellationToken cancellationToken = default) => ReadAsync(
+    public ValueTask<HistoryPage<KeyUndo>> UndoPageAsync(UndoRequest request, CancellationToken cancellationToken = default) => WriteAsync(
         IsAll(request.Range) ? null : request.Range,
-        default,
+        request.DryRun ? null : request.Revision,
         (state, caller) => new UndoCursor(
             request, state.Revision, state.Floor,
             path.Node.Host.Users.IsRestricted(caller) ? key => CheckUndo(caller, key, request.Revision) : null),
@@ -50,9 +51,9 @@ internal sealed class CallerHistory(RequestPath path, ILutraClient store, Func<I
         cancellationToken);
 
     public ValueTask<HistoryPage<KeyRevert>> RevertPageAsync(
-        RevertRequest request, CancellationToken cancellationToken = default) => ReadAsync(
+        RevertRequest request, CancellationToken cancellationToken = default) => WriteAsync(
         request.Range,
-        default,
+        request.DryRun ? null : request.To,
         (state, caller) =>
         {
             Refusal.ThrowIf(path.Node.Auth.CheckWrite(caller, request.Range));
@@ -97,10 +98,43 @@ internal sealed class CallerHistory(RequestPath path, ILutraClient store, Func<I
             : refusal);
     }
 
+    /// <summary>Runs a page of an undo or a revert.</summary>
+    /// <param name="target">The revision that it names, whose history is held until the last page; null for a dry run.</param>
+    private ValueTask<HistoryPage<TItem>> WriteAsync<TCursor, TItem>(
+        KeyRange? range, Revision? target, Func<ReadState, Caller, TCursor> open, Func<TCursor, ValueTask<HistoryPage<TItem>>> finish,
+        CancellationToken cancellationToken)
+        where TCursor : ResultCursor
+    {
+        if (target is not { } named)
+            return ReadAsync(range, default, open, finish, cancellationToken);
+        HistoryHold hold = null!;
+        return ReadAsync(
+            range, default, (state, caller) => open(state.WithFloorAtMost(hold.Floor), caller),
+            async cursor =>
+            {
+                var holds = path.Node.Host.Reverts;
+                holds.Keep(named, hold);
+                HistoryPage<TItem>? page = null;
+                try
+                {
+                    return page = await finish(cursor).ConfigureAwait(false);
+                }
+                finally
+                {
+                    if (page?.Next is null)
+                        holds.Release(named);
+                    else
+                        holds.Keep(named, hold);
+                }
+            },
+            cancellationToken, host => hold = host.Reverts.Hold(named));
+    }
+
     /// <param name="range">The keys that the caller must be allowed to read; null: any user may ask.</param>
     /// <param name="finish">Runs while the memory of the page is still reserved.</param>
     private ValueTask<TResult> ReadAsync<TCursor, TResult>(
-        KeyRange? range, ReadOptions options, Func<ReadState, Caller, TCursor> open, Func<TCursor, ValueTask<TResult>> finish, CancellationToken cancellationToken)
+        KeyRange? range, ReadOptions options, Func<ReadState, Caller, TCursor> open, Func<TCursor, ValueTask<TResult>> finish,
+        CancellationToken cancellationToken, Func<NodeHost, HistoryHold>? hold = null)
         where TCursor : ResultCursor => path.RunAsync(RequestKind.Read(options), async (host, caller) =>
     {
         if (range is { } asked)
@@ -118,7 +152,7 @@ internal sealed class CallerHistory(RequestPath path, ILutraClient store, Func<I
         if (host.Following.IsReadOnly)
             await host.Following.ConfirmReadAsync(options.Consistency, cancellationToken).ConfigureAwait(false);
 
-        using var reader = new ResultReader(host.Keyspace.Hold(), host.Damage, path.Client);
+        using var reader = new ResultReader(hold?.Invoke(host) ?? host.Keyspace.Hold(), host.Damage, path.Client);
         var state = host.Damage.Read(host.Keyspace, static keyspace => keyspace.BeginRead());
         CheckRead(caller, range);
         var cursor = open(state, caller);

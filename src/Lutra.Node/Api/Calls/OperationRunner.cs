@@ -10,8 +10,9 @@ using Lutra.Storage.Tables.Ahead;
 namespace Lutra.Node.Api.Calls;
 
 /// <summary>A range, put, deletion or transaction, and the connection that asks for it.</summary>
+/// <param name="IsRevert">See <see cref="WriteCommand.IsRevert"/>.</param>
 internal readonly record struct OperationRequest(
-    Operation Operation, ClientAccount Client, ReadOptions Read = default, WriteOptions Write = default);
+    Operation Operation, ClientAccount Client, ReadOptions Read = default, WriteOptions Write = default, bool IsRevert = false);
 
 /// <summary>
 /// Admits and executes operations on keys. It has no state, and runs on the caller's thread or the pool. A <see cref="ResultReader"/> holds
@@ -64,8 +65,8 @@ internal static class OperationRunner
     private static bool NeedsWindow(in OperationRequest request) => WriteWindow.Limits(request.Client, request.Operation, request.Write);
 
     /// <summary>Writes that wait for space may fill the window, and must not keep out the deletion that would free it.</summary>
-    private static bool BypassesWindow(NodeHost host, Operation operation) =>
-        host.Writes.AwaitsSpace && !Growth.Needs(new WriteCommand(operation));
+    private static bool BypassesWindow(NodeHost host, in OperationRequest request) =>
+        host.Writes.AwaitsSpace && (request.IsRevert || !Growth.Needs(new WriteCommand(request.Operation)));
 
     /// <summary>Whether the result of a write may have keys, which are read from the history after it was applied.</summary>
     public static bool ReturnsKeys(Operation operation) => operation switch
@@ -131,7 +132,7 @@ internal static class OperationRunner
         var reader = new ResultReader(host.Keyspace.Hold(), host.Damage, request.Client, host.ColdReads);
         try
         {
-            reader.Result = NeedsWindow(request) && !BypassesWindow(host, request.Operation)
+            reader.Result = NeedsWindow(request) && !BypassesWindow(host, request)
                 ? await WriteInWindowAsync(host, caller, request, reader, cancellationToken).ConfigureAwait(false)
                 : await ProposeAsync(host, caller, request).WaitAsync(cancellationToken).ConfigureAwait(false);
             reader.HasWritten = true;
@@ -163,5 +164,5 @@ internal static class OperationRunner
     }
 
     private static ValueTask<OperationResult> ProposeAsync(NodeHost host, in Caller caller, in OperationRequest request) =>
-        host.Writes.Write(new WriteCommand(request.Operation), request.Write, caller);
+        host.Writes.Write(new WriteCommand(request.Operation) { IsRevert = request.IsRevert }, request.Write, caller);
 }

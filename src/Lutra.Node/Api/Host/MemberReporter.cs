@@ -50,6 +50,7 @@ internal sealed class MemberReporter(LutraNodeOptions options, ClientAccounts cl
         report.Dropped = loads.Sum(client => client.Load[LoadCount.Dropped]);
         report.FailedLogins = host.Users.FailedLogins.Describe(clients.Time, isForRoot);
         report.HistoryBytesMax = host.HistoryLimits.Bytes;
+        report.HistoryCutEarly = host.HistoryCutEarly;
         report.Settings = new ReportedSettings
         {
             HeartbeatIntervalMillis = options.HeartbeatIntervalMillis,
@@ -61,6 +62,9 @@ internal sealed class MemberReporter(LutraNodeOptions options, ClientAccounts cl
         };
         return report;
     }
+
+    /// <summary>Aborts the download that has been reported as stalled for longest, if there is one.</summary>
+    public void AbortStalledDownload() => clients.Snapshots.AbortLongestStalled(DownloadStalledAfter);
 
     /// <summary>The disk of the data directory; null if there is none, or its size is unknown.</summary>
     public DiskRoom? MeasureDisk() =>

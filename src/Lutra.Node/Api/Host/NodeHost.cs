@@ -34,6 +34,7 @@ internal sealed class NodeHost
     private readonly TaskCompletionSource stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ThreadScheduler scheduler;
     private readonly IPeerTls? tls;
+    private readonly MemberReporter reporter;
     private readonly Func<Credentials?> clientTls;
     private readonly EmptyStartGuard emptyStart;
     private readonly SocketNetwork network;
@@ -51,7 +52,7 @@ internal sealed class NodeHost
         LutraNodeOptions options, Action<NodeEvent>? log, MemberReporter reporter, Func<Credentials?> clientTls, RepairException? repair)
     {
         Options = options;
-        this.clientTls = clientTls;
+        (this.reporter, this.clientTls) = (reporter, clientTls);
         emptyStart = new EmptyStartGuard(options);
         this.log = log ?? (_ => { });
         EncodedValue.LoadCodec();
@@ -75,7 +76,7 @@ internal sealed class NodeHost
         try
         {
             // Before anything is written, because a refused start must not leave a new cluster in the folder.
-            var listenWarning = ListenForPeers(reporter);
+            var listenWarning = ListenForPeers();
             loop = new NodeLoop(CreateContext(random, repair, backupKey, listenWarning, loopTeardown), options, origin);
             Damage = new CorruptionGuard(TryRepair, Fail);
             Reads = new ReadHandler(loop, clock, options);
@@ -112,7 +113,7 @@ internal sealed class NodeHost
     }
 
     /// <returns>Why other machines cannot connect, or null.</returns>
-    private string? ListenForPeers(MemberReporter reporter)
+    private string? ListenForPeers()
     {
         string? warning = null;
         foreach (var url in PeerSecurity.ListenersOf(Options))
@@ -148,7 +149,7 @@ internal sealed class NodeHost
             PeerTrust = tls is PeerTls certified ? certified.Trust : null,
             VerifiesPeers = VerifiesPeers,
             ObjectionToCreating = () => emptyStart.Objection,
-            LimitsNewClusters = HistoryLimits.MayHaveDefaults(Options),
+            AbortStalledDownload = () => boundary.Queue(reporter.AbortStalledDownload),
             Backup = BackupSettings.Of(Options.Backup, backupKey?.Id),
             ReportReceived = (from, frame) => Reports.Receive(from, frame),
         };
@@ -219,11 +220,12 @@ internal sealed class NodeHost
     /// <inheritdoc cref="QuotaAccounts.Uses"/>
     public IReadOnlyList<QuotaUse> QuotaUses => loop.Replica?.Maintenance.Quotas.Uses ?? [];
 
-    /// <inheritdoc cref="HistorySize.ExcessRevision"/>
-    public long ExcessRevision => loop.Replica?.Maintenance.HistorySize.ExcessRevision ?? 0;
+    /// <summary>When history was last cut for lack of room, by the log's time; null if it never was.</summary>
+    public DateTimeOffset? HistoryCutEarly =>
+        loop.Replica?.Keyspace.CutEarlyMillis is > 0 and var millis ? DateTimeOffset.FromUnixTimeMilliseconds(millis) : null;
 
-    /// <inheritdoc cref="HistorySize.RevisionForRoom"/>
-    public long RevisionForRoom => loop.Replica?.Maintenance.HistorySize.RevisionForRoom ?? 0;
+    /// <summary>Only once the node belongs to a cluster.</summary>
+    public RevertHolds Reverts => loop.Replica!.Maintenance.Reverts;
 
     /// <inheritdoc cref="HistoryAges.Limits"/>
     public HistoryLimits HistoryLimits => loop.Replica?.Maintenance.History.Limits ?? HistoryLimits.Of(Options);

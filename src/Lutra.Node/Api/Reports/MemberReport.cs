@@ -167,6 +167,9 @@ internal sealed record MemberReport
     /// <summary>The limit of the history in force, also if it is a default; 0: none. Since 0.11.0.</summary>
     public long HistoryBytesMax { get; set; }
 
+    /// <summary>When history was last cut because a voter lacked room; null if it never was. Since 0.12.0.</summary>
+    public DateTimeOffset? HistoryCutEarly { get; set; }
+
     /// <summary>The number of client connections that were opened under a certificate of another CA. Since 0.11.0.</summary>
     public int OldConnections { get; set; }
 

@@ -9,14 +9,17 @@ namespace Lutra.Node.Backup.Restore;
 /// </summary>
 internal static class BaseStateName
 {
-    // 0.4.0 has -1. Its nodes would start at another revision, so they must not join.
     private const long ByClock = -2;
+
+    // Earlier releases make another state from the same file, so their nodes must not join.
+    private const byte StateVersion = 1;
 
     public static UInt128 Of(ReadOnlySpan<byte> snapshotSha256, long? revisionJump)
     {
-        Span<byte> source = stackalloc byte[SHA256.HashSizeInBytes + sizeof(long)];
+        Span<byte> source = stackalloc byte[SHA256.HashSizeInBytes + sizeof(long) + 1];
         snapshotSha256.CopyTo(source);
         BinaryPrimitives.WriteInt64LittleEndian(source[SHA256.HashSizeInBytes..], revisionJump ?? ByClock);
+        source[^1] = StateVersion;
         Span<byte> digest = stackalloc byte[SHA256.HashSizeInBytes];
         SHA256.HashData(source, digest);
         var name = BinaryPrimitives.ReadUInt128LittleEndian(digest);

@@ -41,8 +41,8 @@ public sealed record LutraNodeOptions
     public bool Join { get => Get(OptionTable.Join); init => Set(OptionTable.Join, value); }
 
     /// <summary>
-    /// An empty node creates a cluster even if members of an existing one dial its address, or its backup has data. Only for the first
-    /// start: a node that keeps this setting and loses its directory serves a second, empty cluster. Option: --create-cluster.
+    /// An empty node creates a cluster even if members of an existing one dial its address, but not if its backup has data. Only for the
+    /// first start: a node that keeps this setting and loses its directory may serve a second, empty cluster. Option: --create-cluster.
     /// </summary>
     public bool CreateCluster { get => Get(OptionTable.CreateCluster); init => Set(OptionTable.CreateCluster, value); }
 
@@ -151,7 +151,7 @@ public sealed record LutraNodeOptions
 
     /// <summary>
     /// How long overwritten and deleted values are kept for watches and reads of past revisions; at least a second. Zero: forever, and
-    /// without a default size. Null: 30 days if Lutra 0.11.0 or later has created the cluster empty, otherwise forever. Use the same value
+    /// without a default size. Null: 30 days, unless the cluster is older than the default limits. Use the same value
     /// on every node. Option: --auto-compaction-retention.
     /// </summary>
     public TimeSpan? HistoryRetention { get; init; }
@@ -162,7 +162,7 @@ public sealed record LutraNodeOptions
     /// <summary>
     /// The approximate maximum size of the history, in bytes; at least 1 MiB. Beyond it the oldest revisions are discarded even within
     /// <see cref="HistoryRetention"/>; those of the last five minutes only if the store is full. 0: a tenth of the disk or a quarter of
-    /// the quota if Lutra 0.11.0 or later has created the cluster empty, otherwise no limit. Use the same value on every node.
+    /// the quota, unless the cluster is older than the default limits. The smallest value of any voter applies.
     /// Option: --auto-compaction-size.
     /// </summary>
     public long HistoryRetentionBytes { get => Get(OptionTable.AutoCompactionSize); init => Set(OptionTable.AutoCompactionSize, value); }

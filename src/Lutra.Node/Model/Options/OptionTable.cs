@@ -46,7 +46,7 @@ internal static class OptionTable
 
     public static readonly SwitchOption CreateCluster = new(
         "create-cluster",
-        "Create an empty cluster even beside an existing one, its data or its backup. Only for the first start")
+        "Create an empty cluster even beside an existing one or its data, but never beside a backup. Only for the first start")
     { Property = "CreateCluster=true", Default = false };
 
     public static readonly SwitchOption AcceptOlderCopy = new(
@@ -191,15 +191,16 @@ internal static class OptionTable
     {
         Property = nameof(LutraNodeOptions.HistoryRetention),
         Bounds = new(1000, Unit: Duration),
-        DefaultText = "30d in a cluster that was created empty, else 0, which keeps everything",
+        DefaultText = "30d, except in some upgraded clusters; 0 keeps everything",
     };
 
     public static readonly NumberOption<long> AutoCompactionSize = new(
-        "auto-compaction-size", "SIZE", "Compact automatically when the history exceeds about this size, or the store is full")
+        "auto-compaction-size", "SIZE",
+        "Compact automatically when the history exceeds about this size, except for the last five minutes")
     {
         Property = nameof(LutraNodeOptions.HistoryRetentionBytes),
         Bounds = new(0, Unit: Bytes),
-        DefaultText = "a tenth of the disk or a quarter of the quota in a cluster that was created empty, else 0, no limit",
+        DefaultText = "a tenth of the disk or a quarter of the quota, except in some upgraded clusters; 0 is no limit",
         ExtendsEtcd = true,
     };
 

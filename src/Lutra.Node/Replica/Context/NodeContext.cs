@@ -42,8 +42,8 @@ internal sealed record NodeContext(
     /// <summary>Why the node must not create an empty cluster now, or null. Never blocks.</summary>
     internal Func<string?> ObjectionToCreating { get; init; } = static () => null;
 
-    /// <summary>An empty cluster that this node creates gets the default limits of its history.</summary>
-    internal bool LimitsNewClusters { get; init; }
+    /// <summary>Aborts a stalled download of a snapshot, which keeps replaced tables on the disk. Never blocks.</summary>
+    internal Action AbortStalledDownload { get; init; } = static () => { };
 
     internal void Log(NodeEventLevel level, string message) => Tell(new NodeEvent(level, message));
 

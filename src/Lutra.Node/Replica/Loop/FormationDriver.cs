@@ -65,7 +65,6 @@ internal sealed class FormationDriver : IDisposable
             Attributes = Urls?.Attributes ?? "",
             CreateCluster = options.CreateCluster,
             Objection = context.ObjectionToCreating,
-            LimitsNewClusters = context.LimitsNewClusters,
             CanBeCalled = options.ListenForPeers || options.IsServedToPeers || !list.IsEmpty,
         };
         listed = [.. list.Entries.Select(entry => entry.ToString())];

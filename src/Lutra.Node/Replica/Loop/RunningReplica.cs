@@ -41,7 +41,7 @@ internal sealed class RunningReplica
             context, Storage, new ReplicationEvents(entries => State!.Apply(entries), state => State!.Install(state), answer => Requests!.Answer(answer)));
         Backup = new BackupAgreement(context, Raft, Keyspace);
         State = new StateMachine(context, Storage, Raft, LevelReadByAll, new StateMachineEvents(Applied, Installed, Replication.ConfigurationApplied));
-        Maintenance = new ReplicaMaintenance(context, Storage, Raft, Watches);
+        Maintenance = new ReplicaMaintenance(context, Storage, Raft, Watches, command => Requests!.Offer(State.Encode(command)));
         AutoMembership = context.Options.AutoMembership ? new AutoMembership(context, Raft) : null;
         Latency = new LatencyMonitor(context, Raft, pauses);
         Placement = new LeaderPlacement(context, Replication, State, Maintenance, Latency);

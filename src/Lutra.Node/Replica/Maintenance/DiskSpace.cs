@@ -28,11 +28,14 @@ internal sealed class DiskSpace(ReplicatedLog log, TableStore tables, IFiles fil
     private long roomBytes = long.MaxValue;
     private long freeBytes = long.MaxValue;
 
+    // What writes must leave free for the log and the memtables.
+    private long marginBytes;
+
+    /// <summary>As of the last tick.</summary>
+    public long TotalBytes { get; private set; } = files.Room.TotalBytes;
+
     /// <summary>As of the last tick; null if it is unknown.</summary>
     public long? FreeBytes => freeBytes == DiskRoom.Unknown.FreeBytes ? null : freeBytes;
-
-    /// <summary>What may still be written. Negative if the disk is short.</summary>
-    public long RoomBytes => roomBytes;
 
     /// <summary>A table could not be written because the disk is full.</summary>
     public bool TablesOutOfSpace { get; set; }
@@ -42,6 +45,9 @@ internal sealed class DiskSpace(ReplicatedLog log, TableStore tables, IFiles fil
 
     /// <summary>Whether a leader may accept a write of this size that enlarges the store.</summary>
     public bool HasRoomFor(long bytes) => bytes <= roomBytes && !TablesOutOfSpace && HasLogRoomFor(bytes);
+
+    /// <summary>The same for a write of an undo or a revert, which may use half of the margin.</summary>
+    public bool HasRoomForRevert(long bytes) => bytes - (marginBytes / 2) <= roomBytes && !TablesOutOfSpace && HasLogRoomFor(bytes);
 
     /// <summary>Whether a leader may accept any other write of this size.</summary>
     public bool HasLogRoomFor(long bytes) => FitsLog(bytes, ReserveBytes);
@@ -58,8 +64,9 @@ internal sealed class DiskSpace(ReplicatedLog log, TableStore tables, IFiles fil
     public void Check()
     {
         log.RetryRoom();
-        (freeBytes, var totalBytes) = files.Room;
-        roomBytes = freeBytes - tables.MergeRoomBytes - Math.Min(tables.FlushBytesMax + logBytes, totalBytes / FreeShareMax);
+        (freeBytes, TotalBytes) = files.Room;
+        marginBytes = Math.Min(tables.FlushBytesMax + logBytes, TotalBytes / FreeShareMax);
+        roomBytes = freeBytes - tables.MergeRoomBytes - marginBytes;
     }
 
     /// <summary>A write of this size was accepted. It needs space in a table, and again while that table is merged.</summary>

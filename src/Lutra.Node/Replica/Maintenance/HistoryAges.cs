@@ -1,3 +1,4 @@
+using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Store;
 using Lutra.Node.Model.Options;
 using Lutra.Node.Peers.Messages;
@@ -18,7 +19,7 @@ internal sealed class HistoryAges : IDisposable
     private readonly ReplicaContext context;
     private readonly KeyspaceStore keyspace;
     private readonly HistoryLimits given;
-    private readonly HistoryLimits withDefaults;
+    private readonly bool isMarked;
     private readonly RevisionTimeline? timeline;
 
     // The samples of a long retention are too far apart for the few minutes that the size limit must keep.
@@ -27,20 +28,24 @@ internal sealed class HistoryAges : IDisposable
     private long nextSaveMillis;
     private long expiredRevision;
     private long protectedRevision;
+    private long diskBytes;
+    private volatile HistoryLimits withDefaults;
 
     public HistoryAges(ReplicaContext context, KeyspaceStore keyspace)
     {
         (this.context, this.keyspace) = (context, keyspace);
         given = HistoryLimits.Of(context.Options);
-        withDefaults = HistoryLimits.Of(context.Options, context.Identity.Cluster, context.Node.Files.Room.TotalBytes);
+        isMarked = HistoryLimits.IsMarked(context.Identity.Cluster);
+        diskBytes = context.Node.Files.Room.TotalBytes;
+        withDefaults = HistoryLimits.WithDefaults(context.Options, diskBytes);
         timeline = withDefaults.Age is { } period ? new RevisionTimeline(period) : null;
         recent = withDefaults.Bytes > 0 ? new RevisionTimeline(context.Options.Tuning.HistoryMinimum) : null;
         if (context.Node.HistoryFile?.Load(context.Identity.Cluster) is { } saved)
             Merge(saved);
     }
 
-    /// <summary>The limits in force. A cluster that has ever followed another store has no defaults. Thread-safe.</summary>
-    public HistoryLimits Limits => keyspace.Following is null ? withDefaults : given;
+    /// <summary>The limits in force. Thread-safe.</summary>
+    public HistoryLimits Limits => HasDefaults ? withDefaults : given;
 
     /// <summary>The revision of one retention period ago; 0 if it is unknown. Thread-safe.</summary>
     public long ExpiredRevision => Limits.Age is null ? 0 : Volatile.Read(ref expiredRevision);
@@ -52,8 +57,17 @@ internal sealed class HistoryAges : IDisposable
 
     private long NowMillis => context.Node.Clock.NowMillis;
 
-    public void Tick()
+    // A standby has the history of its source.
+    private bool HasDefaults => keyspace.FeatureLevel >= KeyspaceLimits.HistoryFeatureLevel
+        ? keyspace.HasDefaultLimits && keyspace.Following is not { IsReadOnly: true }
+        : isMarked && keyspace.Following is null;
+
+    /// <param name="diskTotalBytes">It changes when the volume is resized.</param>
+    public void Tick(long diskTotalBytes)
     {
+        if (diskTotalBytes != diskBytes)
+            (diskBytes, withDefaults) = (diskTotalBytes, HistoryLimits.WithDefaults(context.Options, diskTotalBytes));
+
         // A follower may discard its copy, and then its revisions begin anew. So their ages count from the takeover.
         var isFollower = keyspace.Following is { IsReadOnly: true };
         if (keyspace.CompactRevision.Value > compaction.Revision || (isFollower && keyspace.CompactRevision.Value < compaction.Revision))

@@ -18,16 +18,16 @@ internal sealed class Quota(long limitBytes, TableStore tables)
     /// <summary>The last refused write would still not fit, or the store is over its limit.</summary>
     public bool IsReached => limitBytes > 0 && (refusedBytes > 0 || sizeBytes >= limitBytes);
 
-    /// <summary>What may still be written.</summary>
-    public long RoomBytes => limitBytes == 0 ? long.MaxValue : limitBytes - sizeBytes - takenBytes;
-
     /// <summary>The reason to refuse a command, or null.</summary>
     public string? RefusalOf(ReadOnlyMemory<byte> command)
     {
         if (limitBytes == 0)
             return null;
         var fits = sizeBytes + takenBytes + command.Length <= limitBytes;
-        if ((fits && refusedBytes == 0) || !Growth.Needs(CommandCodec.Decode(command).Command))
+
+        // An undo may have to write a second copy of everything, because what it restores also stays in the history.
+        var fitsAsRevert = CommandCodec.IsRevert(command.Span) && (sizeBytes + takenBytes + command.Length) / 2 <= limitBytes;
+        if ((fits && refusedBytes == 0) || fitsAsRevert || !Growth.Needs(CommandCodec.Decode(command).Command))
         {
             takenBytes += command.Length;
             return null;

@@ -1,3 +1,4 @@
+using Lutra.Keyspace.Commands;
 using Lutra.Node.Peers.Messages;
 using Lutra.Node.Replica.Comparison;
 using Lutra.Node.Replica.Context;
@@ -23,6 +24,8 @@ internal sealed class ReplicaMaintenance : IDisposable
     private readonly LutraNodeOptions options;
     private readonly ReplicaStorage storage;
     private readonly RaftNode raft;
+    private readonly DiskSpace disk;
+    private readonly HistorySize historySize;
     private readonly QuotaMeter quotaMeter;
     private readonly Scrubbing scrubbing;
     private readonly HashStage hashing;
@@ -33,20 +36,22 @@ internal sealed class ReplicaMaintenance : IDisposable
     private long leadsUntilMillis;
     private (LogPosition Durable, long SinceMillis) unflushed;
 
-    public ReplicaMaintenance(ReplicaContext replica, ReplicaStorage storage, RaftNode raft, WatchHub watches)
+    /// <param name="offer">Passes a command of this node to the leader.</param>
+    public ReplicaMaintenance(ReplicaContext replica, ReplicaStorage storage, RaftNode raft, WatchHub watches, Action<Command> offer)
     {
         (context, options, this.storage, this.raft) = (replica.Node, replica.Options, storage, raft);
         var (tuning, tickMillis) = (options.Tuning, options.HeartbeatIntervalMillis);
         var segmentBytes = options.Tuning.LogOf(options, context.Files.Room).SegmentSizeBytes;
-        var disk = new DiskSpace(storage.Log, storage.Tables, context.Files, segmentBytes);
+        disk = new DiskSpace(storage.Log, storage.Tables, context.Files, segmentBytes);
         Quotas = new QuotaAccounts(replica, storage.Keyspace, raft);
         quotaMeter = new QuotaMeter(replica, storage.Keyspace, raft, Quotas);
         History = new HistoryAges(replica, storage.Keyspace);
-        HistorySize = new HistorySize(options, storage.Tables, storage.Keyspace, History);
+        historySize = new HistorySize(replica, raft, storage.Keyspace, History, disk, offer);
+        Reverts = new RevertHolds(storage.Keyspace, context.Clock);
         Space = new SpaceMonitor(
             raft, disk, new Quota(options.QuotaBytes, storage.Tables),
             new PrefixQuotas(Quotas, new GrowthLookups(replica, storage.Keyspace)),
-            new GarbageCollection(storage.Tables, storage.Keyspace), HistorySize, replica);
+            new GarbageCollection(context, storage.Tables, storage.Keyspace), historySize, replica);
         Capacity = new CapacityMonitor(replica, storage, raft, watches, History);
         scrubbing = new Scrubbing(storage.Tables, new LogScrubber(storage.Log, context.Scheduler), context.Clock, tuning, tickMillis);
         hashing = new HashStage(storage.Keyspace, context.Scheduler);
@@ -61,7 +66,7 @@ internal sealed class ReplicaMaintenance : IDisposable
 
     public HistoryAges History { get; }
 
-    public HistorySize HistorySize { get; }
+    public RevertHolds Reverts { get; }
 
     public CapacityMonitor Capacity { get; }
 
@@ -88,8 +93,9 @@ internal sealed class ReplicaMaintenance : IDisposable
         loopOnly.Check();
         Space.Tick();
         quotaMeter.Tick();
-        History.Tick();
-        HistorySize.Tick(nowMillis, Space.NeedsRoom, Space.RoomBytes);
+        History.Tick(disk.TotalBytes);
+        historySize.Tick(nowMillis, Space.LacksRoom);
+        Reverts.Tick(nowMillis);
         Capacity.Tick(nowMillis);
         // Both do nothing unless the disk was full.
         storage.Log.RetryRoom();

@@ -21,6 +21,9 @@ internal sealed class SpaceMonitor(
     private const int SmallBytesMax = 4 * 1024;
     private const int SmallWritesMax = 64;
 
+    // For how long writes wait for a voter that has just run short and is cutting history.
+    private const long HoldMillisMax = 3000;
+
     private readonly PeerConnections peers = context.Peers;
 
     private readonly SortedDictionary<NodeId, bool> peersWithSpace = [];
@@ -37,8 +40,11 @@ internal sealed class SpaceMonitor(
     private long shortSinceMillis = context.Node.Clock.NowMillis;
     private long compactRevision;
 
-    // Until when the last write that found no space counts as waiting for it.
-    private long wantedUntilMillis = long.MinValue;
+    // Voters that have run short since writes last waited for any, and those for which they wait now. A burst of writes could otherwise
+    // fill the log of a small member, which would then never receive the compaction that frees its space.
+    private readonly SortedSet<NodeId> newlyShort = [];
+    private readonly SortedSet<NodeId> awaited = [];
+    private long awaitedUntilMillis;
 
     /// <summary>For how long writes wait for space. The rest of the request timeout is left for their commit.</summary>
     public long WaitMillisMax => context.Options.RequestTimeoutMillis * 2L / 3;
@@ -55,21 +61,13 @@ internal sealed class SpaceMonitor(
 
     public long? DiskFreeBytes => room.FreeBytes;
 
-    /// <summary>What this node's disk and quota can still take.</summary>
-    public long RoomBytes => Math.Min(room.RoomBytes, quota.RoomBytes);
-
     /// <summary>
-    /// Writes find no space, another leader would not help, and the last compaction has had its effect. Full members collect their own
-    /// garbage, so they get the time for which a write would wait.
+    /// This node needs history to be cut. A leader can let writes wait until it has collected its garbage, which may be enough. A follower
+    /// cannot, and its quota does not count.
     /// </summary>
-    public bool NeedsRoom => context.Node.Clock.NowMillis < wantedUntilMillis
-        && (quota.IsReached || (room.IsShort && (IsMajorityFull || !HasVoterWithRoom))
-            ? !garbage.MayFreeSpace
-            : IsMajorityFull && !IsShortageRecent);
+    public bool LacksRoom => raft.Role == RoleName.Leader ? (room.IsShort || quota.IsReached) && !garbage.MayFreeSpace : room.IsShort;
 
     private bool IsMajorityFull => fullPeers > 0 && CountFullVoters() is > 0 and var full && full * 2 >= raft.Configuration.Voters.Count;
-
-    private bool HasVoterWithRoom => peersWithSpace.Any(peer => peer.Value && raft.Configuration.IsVoter(peer.Key));
 
     private bool IsShortageRecent =>
         garbage.CompactRevision != compactRevision || context.Node.Clock.NowMillis - shortSinceMillis < WaitMillisMax;
@@ -82,6 +80,8 @@ internal sealed class SpaceMonitor(
     {
         if (prefixes.RefusalOf(command) is { } ofPrefix)
             return ofPrefix;
+        if (AwaitsVoter(command))
+            return new ForwardResult(LutraError.Unavailable, "A member is freeing space on its disk. Nothing was changed; try again.");
         var isMajorityFull = IsMajorityFull;
         if (room.HasRoomFor(command.Length) && !isMajorityFull)
         {
@@ -94,7 +94,14 @@ internal sealed class SpaceMonitor(
                 Announce();
             return refusal is null ? null : Refusal(AwaitsCollection(), refusal);
         }
-        var mayPass = !isMajorityFull || (command.Length <= SmallBytesMax && raft.Last.Index.Value - raft.Commit.Value < SmallWritesMax);
+        var isRevert = CommandCodec.IsRevert(command.Span);
+        var isSmall = isRevert || command.Length <= SmallBytesMax;
+        var mayPass = !isMajorityFull || (isSmall && raft.Last.Index.Value - raft.Commit.Value < SmallWritesMax);
+        if (mayPass && isRevert && room.HasRoomForRevert(command.Length) && quota.RefusalOf(command) is null)
+        {
+            room.Take(command.Length);
+            return null;
+        }
         if (mayPass && room.HasLogRoomFor(command.Length) && !Growth.Needs(CommandCodec.Decode(command).Command))
         {
             CoveragePoints.TakenWithoutRoom.Hit();
@@ -106,7 +113,7 @@ internal sealed class SpaceMonitor(
 
         // The full members collect their own garbage.
         return Refusal(
-            IsShortageRecent && garbage.CompactRevision > 0,
+            IsShortageRecent && (garbage.CompactRevision > 0 || history.MayBeCut),
             $"The disks of {CountFullVoters()} of {raft.Configuration.Voters.Count} members are full. Nothing was changed. "
                 + $"Free disk space to resume writes; reads still work. {DiskFullException.OtherCauses}");
     }
@@ -123,6 +130,10 @@ internal sealed class SpaceMonitor(
 
     public void Receive(NodeId from, RoomFrame frame)
     {
+        if (frame.HasRoom)
+            StopAwaiting(from);
+        else if (HasAnnouncedRoom(from) && raft.Configuration.IsVoter(from))
+            newlyShort.Add(from);
         peersWithSpace[from] = frame.HasRoom;
         CountFull();
     }
@@ -135,6 +146,7 @@ internal sealed class SpaceMonitor(
 
     public void Lost(NodeId peer)
     {
+        StopAwaiting(peer);
         peersWithSpace.Remove(peer);
         peersAtQuota.Remove(peer);
         CountFull();
@@ -150,10 +162,29 @@ internal sealed class SpaceMonitor(
         Announce();
     }
 
-    private ForwardResult Refusal(bool isCollecting, string reason)
+    private ForwardResult Refusal(bool isCollecting, string reason) =>
+        isCollecting ? ForwardResult.Collecting : new ForwardResult(LutraError.NoSpace, reason + history.Advice);
+
+    /// <summary>Writes wait once for each shortage, from its first early compaction on. So a disk that stays full stalls no more.</summary>
+    private bool AwaitsVoter(ReadOnlyMemory<byte> command)
     {
-        wantedUntilMillis = context.Node.Clock.NowMillis + WaitMillisMax;
-        return isCollecting ? ForwardResult.Collecting : new ForwardResult(LutraError.NoSpace, reason + history.Advice);
+        var nowMillis = context.Node.Clock.NowMillis;
+        if (awaited.Count > 0 && nowMillis >= awaitedUntilMillis)
+            awaited.Clear();
+        if (newlyShort.Count > 0 && CommandCodec.IsEarlyCompaction(command.Span))
+        {
+            awaited.UnionWith(newlyShort);
+            newlyShort.Clear();
+            awaitedUntilMillis = nowMillis + Math.Min(HoldMillisMax, WaitMillisMax);
+        }
+
+        return awaited.Count > 0 && !CommandCodec.IsRevert(command.Span) && Growth.Needs(CommandCodec.Decode(command).Command);
+    }
+
+    private void StopAwaiting(NodeId peer)
+    {
+        newlyShort.Remove(peer);
+        awaited.Remove(peer);
     }
 
     private void Measure()
@@ -165,7 +196,11 @@ internal sealed class SpaceMonitor(
         if (!(isShort || IsMajorityFull) || garbage.CompactRevision != compactRevision)
             (shortSinceMillis, compactRevision) = (context.Node.Clock.NowMillis, garbage.CompactRevision);
         if (isShort)
+        {
+            garbage.EndStalledReads(room.IsShort);
             garbage.Collect();
+        }
+
         UpdateQuota();
     }
 

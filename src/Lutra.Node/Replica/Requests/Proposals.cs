@@ -47,7 +47,8 @@ internal sealed class Proposals(
         write.PostponedBecause = null;
 
         // Later writes must not take the space for which earlier ones wait.
-        if (withoutSpace.Count > 0 && MayWaitForSpace(write) && Growth.Needs(CommandCodec.Decode(write.Command).Command))
+        if (withoutSpace.Count > 0 && MayWaitForSpace(write) && !CommandCodec.IsRevert(write.Command.Span)
+            && Growth.Needs(CommandCodec.Decode(write.Command).Command))
             withoutSpace.Add(write);
         else if (raft.Role == RoleName.Leader && !raft.IsTransferring)
             AppendHere(write);
@@ -58,6 +59,16 @@ internal sealed class Proposals(
             CoveragePoints.WriteWaitsForLeader.Hit();
             withoutLeader.Enqueue((write, clock.NowMillis));
         }
+    }
+
+    /// <summary>Passes a command for which no client waits to the leader, once. It may be lost or refused without notice.</summary>
+    public void Offer(byte[] command)
+    {
+        var frame = new ProposeFrame(numbers.Next(), raft.Term, [command]);
+        if (raft.Role == RoleName.Leader)
+            AppendFor(frame, command);
+        else if (raft.Leader is { } leader)
+            peers.Send(leader, frame);
     }
 
     /// <summary>Called after each batch of inputs: sends gathered writes in one frame.</summary>

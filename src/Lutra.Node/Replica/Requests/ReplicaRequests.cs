@@ -47,6 +47,9 @@ internal sealed class ReplicaRequests
 
     public void Submit(ClientWrite write) => proposals.Submit(write);
 
+    /// <inheritdoc cref="Proposals.Offer"/>
+    public void Offer(byte[] command) => proposals.Offer(command);
+
     public void Submit(ClientRead read) => reads.Submit(read);
 
     public void Submit(ClientLeaseRequest request) => leases.Submit(request);

@@ -1,4 +1,7 @@
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Store;
+using Lutra.Node.Model.Options;
 using Lutra.Node.Peers.Messages;
 using Lutra.Node.Replica.Apply;
 using Lutra.Node.Replica.Context;
@@ -36,7 +39,11 @@ internal sealed class StateMachine
         var (options, tuning, clock) = (context.Options, context.Options.Tuning, context.Node.Clock);
         (scheduler, keyspace, tables, this.raft, this.events) = (context.Node.Scheduler, storage.Keyspace, storage.Tables, raft, events);
         log = storage.Log;
-        proposals = new LeaderProposals(raft, keyspace, levelReadByAll, context.Identity.Origin, clock);
+        proposals = new LeaderProposals(raft, keyspace, levelReadByAll, context.Identity.Origin, clock)
+        {
+            IsMarked = HistoryLimits.IsMarked(context.Identity.Cluster),
+            LimitsNewCluster = HistoryLimits.MayHaveDefaults(options),
+        };
         Leases = new Lessor(context, raft, keyspace, proposals.Propose, () => MemberLags.HoldFor(ApplyDelay));
         pool = new PoolProbe(scheduler, options);
         lags = new MemberLags(raft, context.Peers, options);
@@ -86,6 +93,9 @@ internal sealed class StateMachine
 
     /// <summary>The larger of the queues of the applier and of the log writer, which may hold the same entries.</summary>
     public long QueuedBytes => Math.Max(BacklogBytes, log.WaitingBytes);
+
+    /// <summary>Encodes a command of this node itself, for which no client waits.</summary>
+    public byte[] Encode(Command command) => proposals.Encode(command, Caller.Inside);
 
     /// <summary>The tables accept writes again.</summary>
     public void Resume() => scheduler.Ready(applier);

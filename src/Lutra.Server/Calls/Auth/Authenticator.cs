@@ -161,11 +161,17 @@ internal sealed class Authenticator : IDisposable
     private static CallerNode FromSignedToken(LutraNode node, TokenClaims claims)
     {
         var auth = node.Auth;
+        var hasPassword = auth.HasPassword(claims.User, claims.PasswordStamp);
 
         // Otherwise the token is outdated, or this node is, and the revision tells which.
-        var isCurrent = claims.AuthRevision == auth.Revision || auth.HasPassword(claims.User, claims.PasswordStamp);
+        var isCurrent = claims.AuthRevision == auth.Revision || hasPassword;
         var caller = isCurrent ? node.Host.Users.CallerOf(claims.User, auth) : Caller.User(claims.User, claims.AuthRevision);
-        return node.CreateCaller(caller, null, new(CredentialKind.Token));
+        return node.CreateCaller(caller, hasPassword ? Reauthenticate : null, new(CredentialKind.Token));
+
+        // The token outlasts the sign-out of a session.
+        Caller Reauthenticate() => node.Auth is var now && now.HasPassword(claims.User, claims.PasswordStamp)
+            ? node.Host.Users.CallerOf(claims.User, now)
+            : throw new LutraException(LutraError.AuthRevisionOld, "This user has a new password. Nothing was changed: log in again.");
     }
 
     private static ValueTask<CallerNode> FromSimpleTokenAsync(LutraNode node, string token, CancellationToken stop)

@@ -19,7 +19,7 @@ internal static class SettingsCheck
             node => node.Quota == 0 ? "none" : $"{Figures.Count(node.Quota)} bytes"),
         new("history retentions", OptionTable.AutoCompactionRetention, "The leader's retention applies, so an election can change it.",
             node => node.Settings.HistoryRetention),
-        new("history size limits", OptionTable.AutoCompactionSize, "The leader's limit applies, so an election can change it.",
+        new("history size limits", OptionTable.AutoCompactionSize, "The smallest limit of any voter applies.",
             node => Number(node.Settings.HistoryRetentionBytes, " bytes")),
         new("heartbeat intervals", OptionTable.HeartbeatInterval, Elections, node => Number(node.Settings.HeartbeatIntervalMillis, " ms")),
         new("election timeouts", OptionTable.ElectionTimeout, Elections, node => Number(node.Settings.ElectionTimeoutMillis, " ms")),

@@ -13,6 +13,7 @@ internal static class SpaceCheck
     private const long KeptRevisionsMax = 1000;
 
     private static readonly TimeSpan FullSoon = TimeSpan.FromDays(1);
+    private static readonly TimeSpan CutReportedFor = TimeSpan.FromDays(1);
 
     public static IEnumerable<Finding> Of(ClusterView cluster)
     {
@@ -25,7 +26,20 @@ internal static class SpaceCheck
         // The quota of the leader decides. Followers may still have on disk what was compacted.
         if (cluster.Leader is { Quota: > 0 } leader && (IsQuotaReached(leader) || leader.StoreBytes > leader.Quota / 10 * 8))
             yield return OfQuota(cluster, leader);
+        if (cluster.Leader is { HistoryCutEarly: { } cut } newest && newest.Now - cut < CutReportedFor)
+            yield return OfEarlyCut(cluster, newest, newest.Now - cut);
     }
+
+    private static Finding OfEarlyCut(ClusterView cluster, MemberReport leader, TimeSpan ago) => new(
+        "history_cut", null, FindingLevel.Warning,
+        $"History was cut early {Figures.Duration(ago > TimeSpan.Zero ? ago : TimeSpan.Zero)} ago, "
+        + $"because a disk or the quota was nearly full. It now begins at revision {leader.CompactRevision}.",
+        $"Earlier changes can be reverted only from a backup. Enlarge the smallest disk or {cluster.Names[OptionTable.Quota]}, "
+        + "or find what writes so much with 'lutra du'.")
+    {
+        Cause = FindingCause.Choice,
+        Over = "History has not been cut early for a day.",
+    };
 
     private static Finding? OfDisk(ClusterView cluster, MemberReport node)
     {
@@ -37,8 +51,17 @@ internal static class SpaceCheck
             var effect = withSpace < cluster.Majority
                 ? "Writes that need space are refused."
                 : "Writes continue on the other nodes, but this one falls behind and cannot stand in for them.";
-            return new Finding(
-                "disk_space", node.Name, FindingLevel.Problem, $"{disk} is full.", $"{effect} {Cure} {DiskFullException.OtherCauses}");
+            var advice = $"{effect} {Cure} {DiskFullException.OtherCauses}";
+
+            // A compaction reaches a member through its log, for which it has no room.
+            var isBehind = cluster.Leader is { } leader && withSpace >= cluster.Majority && leader.Revision > node.Revision;
+            return isBehind && node.HistoryBytes > node.DiskTotal / 10
+                ? new Finding(
+                    "disk_space", node.Name, FindingLevel.Problem, $"{disk} is full.",
+                    $"{advice} Its history takes {Figures.Size(node.HistoryBytes.Value)}. If it does not catch up, run "
+                    + "'lutra compact --keep 0', stop the node, and delete its data directory. Start it again after this command:",
+                    $"lutra member replace {node.Name}")
+                : new Finding("disk_space", node.Name, FindingLevel.Problem, $"{disk} is full.", advice);
         }
 
         if (node is not { DiskFree: { } free, DiskTotal: > 0 and var total })

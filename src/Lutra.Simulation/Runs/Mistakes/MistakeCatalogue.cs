@@ -22,6 +22,7 @@ internal static class MistakeCatalogue
         (SlowMemberScript.Title, SlowMemberScript.Run),
         (TakeoverScript.Title, TakeoverScript.Run),
         (SlowDiskScript.Title, SlowDiskScript.Run),
+        (UnequalDisksScript.Title, UnequalDisksScript.Run),
     ];
 
     public static IReadOnlyList<string> Names { get; } = [.. all.Select(each => each.Name)];

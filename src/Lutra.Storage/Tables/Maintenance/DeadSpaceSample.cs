@@ -54,7 +54,12 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
     public RunSpace Blobs => InBytes(blobs);
 
     /// <summary>The part that can be read, but is not current.</summary>
-    public HistoryEstimate History => new(history.Select(entry => entry with { Bytes = entry.Bytes * LengthBytes / blocks }));
+    public HistoryEstimate History => new(history.Select(entry => entry with { Bytes = entry.Bytes * LengthBytes / blocks }))
+    {
+        TableBytes = LengthBytes,
+        ResolutionBytes = LengthBytes / Math.Max(1, blocks),
+        AppliedIndex = view.Applied.Index.Value,
+    };
 
     /// <summary>Checks the entries of one block.</summary>
     public Work Advance()
