@@ -2,7 +2,6 @@ using Lutra.Abstractions.Keys;
 using Lutra.Protocol.History;
 using Lutra.Protocol.Http;
 using Lutra.Protocol.Json;
-using Lutra.Recipes.Transactions;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest;
 using Lutra.Server.Rest.Config;

@@ -1,5 +1,4 @@
 using Lutra.Cli.Output;
-using Lutra.Recipes.Transactions;
 using Lutra.Settings.Documents;
 using Spectre.Console;
 
