@@ -63,6 +63,7 @@ public sealed class FallbackFileTests : IAsyncLifetime
     [InlineData("0.8.0")]
     [InlineData("0.9.0")]
     [InlineData("0.10.0")]
+    [InlineData("0.11.0")]
     public async Task The_file_of_a_release_is_used(string release)
     {
         var archive = $"{Repository.Root()}/tests/Lutra.Node.Tests/Upgrades/release-{release}.tar.gz";

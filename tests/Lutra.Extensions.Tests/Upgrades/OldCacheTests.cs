@@ -21,6 +21,7 @@ public sealed class OldCacheTests : IDisposable
     [InlineData("0.8.0", false)]
     [InlineData("0.9.0", false)]
     [InlineData("0.10.0", false)]
+    [InlineData("0.11.0", false)]
     public Task The_entries_of_a_release_are_read(string release, bool areBlobs) => AssertReadAsync(ArchiveOf(release), areBlobs);
 
     /// <summary>With LUTRA_RECORD=VERSION it keeps the archive as that of a release.</summary>

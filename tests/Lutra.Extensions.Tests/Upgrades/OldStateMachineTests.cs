@@ -15,6 +15,7 @@ public sealed class OldStateMachineTests
     [InlineData("0.8.0")]
     [InlineData("0.9.0")]
     [InlineData("0.10.0")]
+    [InlineData("0.11.0")]
     public async Task The_keys_of_a_release_are_read(string release) =>
         await AssertReadAsync(await File.ReadAllTextAsync(FileOf(release)));
 
@@ -100,9 +101,18 @@ public sealed class OldStateMachineTests
 
     private sealed record Reserve(string Customer);
 
+    // Since 0.11.0, the numbers of its members are stored.
+    private enum Section
+    {
+        Stalls,
+        Balcony,
+    }
+
     private class Seats : IStateMachine<Reserve, int>
     {
         public List<string> Taken { get; set; } = [];
+
+        public Section Section { get; set; }
 
         public virtual int Apply(Reserve command, CommandContext context)
         {

@@ -282,6 +282,20 @@ public sealed class OldDataTests : IDisposable
         await node.PutAsync("name", "otter");
     }
 
+    [Theory]
+    [MemberData(nameof(Since), "0.11.0")]
+    public async Task A_session_goes_on_unless_it_was_signed_out(string release)
+    {
+        await ExtractAsync(release);
+        var directory = Path.Combine(folder, "sessions");
+        var (token, signedOut) = (Path.Combine(directory, "token"), Path.Combine(directory, "signed-out"));
+        var tuning = new NodeTuning { Time = new ShiftedTime(File.GetLastWriteTimeUtc(token) - DateTime.UtcNow) };
+        await using var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = directory, Tuning = tuning });
+        await node.WaitUntilReadyAsync();
+        Assert.Equal("root", await node.Host.Users.UserOfTokenAsync(await File.ReadAllTextAsync(token), CancellationToken.None));
+        Assert.Null(await node.Host.Users.UserOfTokenAsync(await File.ReadAllTextAsync(signedOut), CancellationToken.None));
+    }
+
     private BackupTools Backup(string? keyFile) => new(DirectoryDestination.Existing(BackupDirectory), keyFile, CancellationToken.None);
 
     /// <summary>A clock that does not depend on the date of the test run.</summary>

@@ -6,7 +6,8 @@ namespace Lutra.Node.Tests.Upgrades;
 /// <summary>The archives that the script <c>record</c> has made, one for each release.</summary>
 internal static class RecordedReleases
 {
-    private static readonly string[] All = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0"];
+    private static readonly string[] All =
+        ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0", "0.11.0"];
 
     public static IEnumerable<string> Since(string first) => All[Array.IndexOf(All, first)..];
 
