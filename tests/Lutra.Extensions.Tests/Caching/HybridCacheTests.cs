@@ -49,6 +49,41 @@ public sealed class HybridCacheTests(RunningStore store) : IClassFixture<Running
 
     [Theory]
     [MemberData(nameof(Changes))]
+    public async Task A_value_that_a_factory_with_a_context_computes_during_a_change_is_not_cached(string change)
+    {
+        var (one, other) = (Replica(store.Node), Replica(store.Node));
+        var computed = await one.GetOrCreateAsync(
+            "key".AsSpan(),
+            async (_, _) =>
+            {
+                await ChangeAsync(other, change);
+                return "old";
+            },
+            tags: ["tag"]);
+        Assert.Equal("old", computed);
+        Assert.Equal("new", await GetAsync(other, "new"));
+        await Poll.UntilAsync(async () => await GetAsync(one, "new") == "new");
+    }
+
+    [Fact]
+    public async Task A_factory_sees_the_options_of_its_entry_and_may_change_them()
+    {
+        var (one, other) = (Replica(store.Node), Replica(store.Node));
+        await one.GetOrCreateAsync(
+            "key",
+            (entry, _) =>
+            {
+                Assert.Equal(TimeSpan.FromHours(1), entry.Expiration);
+                entry.Flags = HybridCacheEntryFlags.DisableDistributedCacheWrite;
+                return ValueTask.FromResult("own");
+            },
+            new HybridCacheEntryOptions { Expiration = TimeSpan.FromHours(1) });
+        Assert.Equal("own", await RememberedAsync(one));
+        Assert.Equal("new", await GetAsync(other, "new"));
+    }
+
+    [Theory]
+    [MemberData(nameof(Changes))]
     public async Task A_value_that_was_being_computed_during_a_change_is_not_cached(string change)
     {
         var (one, other) = (Replica(store.Node), Replica(store.Node));

@@ -51,7 +51,13 @@ internal sealed class LutraHybridCache : HybridCache, IAsyncDisposable, IDisposa
 
     public override ValueTask<T> GetOrCreateAsync<TState, T>(
         string key, TState state, Func<TState, CancellationToken, ValueTask<T>> factory, HybridCacheEntryOptions? options = null,
-        IEnumerable<string>? tags = null, CancellationToken cancellationToken = default)
+        IEnumerable<string>? tags = null, CancellationToken cancellationToken = default) =>
+        GetOrCreateAsync(
+            key, (state, factory), static (given, _, token) => given.factory(given.state, token), options, tags, cancellationToken);
+
+    public override ValueTask<T> GetOrCreateAsync<TState, T>(
+        string key, TState state, Func<TState, HybridCacheEntryContext, CancellationToken, ValueTask<T>> factory,
+        HybridCacheEntryOptions? options = null, IEnumerable<string>? tags = null, CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
         if (!FlagsOf(options).HasFlag(DisableLocalCacheRead) && key is not null && local.TryGetValue(key, out var found)
@@ -63,7 +69,7 @@ internal sealed class LutraHybridCache : HybridCache, IAsyncDisposable, IDisposa
 
         if (IsValid(key))
             return MissAsync(RequestOf(key, options, tags), state, factory, cancellationToken);
-        return FlagsOf(options).HasFlag(DisableUnderlyingData) ? default : factory(state, cancellationToken);
+        return FlagsOf(options).HasFlag(DisableUnderlyingData) ? default : factory(state, new(options), cancellationToken);
     }
 
     // A caller that cancels a change only stops waiting for it.
@@ -104,6 +110,14 @@ internal sealed class LutraHybridCache : HybridCache, IAsyncDisposable, IDisposa
     private static TimeSpan? LocalLifetimeOf(HybridCacheEntryOptions? given) =>
         given?.Expiration < given?.LocalCacheExpiration ? given?.Expiration : given?.LocalCacheExpiration ?? given?.Expiration;
 
+    private static HybridCacheEntryOptions OptionsOf(HybridCacheEntryContext context) => new()
+    {
+        Flags = context.Flags,
+        Expiration = context.Expiration,
+        LocalCacheExpiration = context.LocalCacheExpiration,
+        LocalSize = context.LocalSize,
+    };
+
     // The keys that Microsoft's implementation caches.
     private bool IsValid([NotNullWhen(true)] string? key)
     {
@@ -117,7 +131,7 @@ internal sealed class LutraHybridCache : HybridCache, IAsyncDisposable, IDisposa
 
     private Request RequestOf(string key, HybridCacheEntryOptions? given, IEnumerable<string>? tags) => new(
         key, TaggedStore.TagsOf(tags), FlagsOf(given), given?.Expiration ?? defaults.Expiration ?? ExpirationDefault,
-        TaggedStore.Bounded(LocalLifetimeOf(given) ?? defaults.LocalCacheExpiration ?? ExpirationDefault));
+        TaggedStore.Bounded(LocalLifetimeOf(given) ?? defaults.LocalCacheExpiration ?? ExpirationDefault), given?.LocalSize ?? 0);
 
     /// <summary>Null if the value stays out of the store.</summary>
     private TaggedEntry? EntryOf<T>(Request request, CachedValue<T> cached) =>
@@ -142,20 +156,21 @@ internal sealed class LutraHybridCache : HybridCache, IAsyncDisposable, IDisposa
     }
 
     private async ValueTask<T> MissAsync<TState, T>(
-        Request request, TState state, Func<TState, CancellationToken, ValueTask<T>> factory, CancellationToken cancellationToken)
+        Request request, TState state, Func<TState, HybridCacheEntryContext, CancellationToken, ValueTask<T>> factory,
+        CancellationToken cancellationToken)
     {
         await feed.Opened.WaitAsync(cancellationToken).ConfigureAwait(false);
         if (!invalidations.HasFeed)
             feed.Reopen();
         var proof = invalidations.Begin(request.Key, request.Tags);
-        var cached = await loads.RunAsync(
-            request.Key, request.Flags, proof, shared => LoadAsync(request, proof, () => factory(state, shared), shared), cancellationToken)
-            .ConfigureAwait(false);
+        var cached = await loads.RunAsync(request.Key, request.Flags, proof, Load, cancellationToken).ConfigureAwait(false);
         return cached is null ? default! : cached.Value;
+
+        Task<CachedValue<T>?> Load(CancellationToken shared) => LoadAsync(request, proof, entry => factory(state, entry, shared), shared);
     }
 
     private async Task<CachedValue<T>?> LoadAsync<T>(
-        Request request, Proof proof, Func<ValueTask<T>> compute, CancellationToken cancellationToken)
+        Request request, Proof proof, Func<HybridCacheEntryContext, ValueTask<T>> compute, CancellationToken cancellationToken)
     {
         var serializer = serializers.Of<T>();
         CachedValue<T>? cached = null;
@@ -180,7 +195,9 @@ internal sealed class LutraHybridCache : HybridCache, IAsyncDisposable, IDisposa
                 ? await feed.CatchUpAsync(new(proof.Revision)).ConfigureAwait(false)
                 : await feed.CatchUpAsync().ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
-            cached = CachedValue<T>.Of(await compute().ConfigureAwait(false), serializer);
+            var context = request.ToContext();
+            cached = CachedValue<T>.Of(await compute(context).ConfigureAwait(false), serializer);
+            request = RequestOf(request.Key, OptionsOf(context), request.Tags);
             proof = proof with { Revision = Math.Max(proof.Revision, readAt.Value) };
             isStored = await StoreAsync(request, isCurrent ? cached : null, proof, claim).ConfigureAwait(false);
             return cached;
@@ -211,7 +228,7 @@ internal sealed class LutraHybridCache : HybridCache, IAsyncDisposable, IDisposa
     private async ValueTask<EntryClaims.Claim> FindAsync(
         Request request, Func<TaggedEntry, bool> accepts, CancellationToken cancellationToken)
     {
-        var (key, tags, flags, lifetime, _) = request;
+        var (key, tags, flags, lifetime, _, _) = request;
         if ((flags & (DisableDistributedCacheWrite | DisableUnderlyingData)) == None)
             return await claims.ReadOrClaimAsync(key, tags, lifetime, accepts, cancellationToken).ConfigureAwait(false);
         if (flags.HasFlag(DisableDistributedCacheRead))
@@ -261,8 +278,11 @@ internal sealed class LutraHybridCache : HybridCache, IAsyncDisposable, IDisposa
         cached.Proof = proof;
         var sizeBytes = LocalOverheadBytes + (2L * sizeof(char) * request.Key.Length) + cached.Bytes.Length
             + request.Tags.Sum(tag => StampBytes + (sizeof(char) * tag.Length));
-        local.Set(
-            request.Key, cached, new MemoryCacheEntryOptions { AbsoluteExpirationRelativeToNow = request.LocalLifetime, Size = sizeBytes });
+        local.Set(request.Key, cached, new MemoryCacheEntryOptions
+        {
+            AbsoluteExpirationRelativeToNow = request.LocalLifetime,
+            Size = Math.Max(sizeBytes, request.LocalBytesMin),
+        });
     }
 
     private Task<Revision?> RemoveKeyAsync(string key)
@@ -289,7 +309,16 @@ internal sealed class LutraHybridCache : HybridCache, IAsyncDisposable, IDisposa
     }
 
     private sealed record Request(
-        string Key, ImmutableArray<string> Tags, HybridCacheEntryFlags Flags, TimeSpan Lifetime, TimeSpan LocalLifetime);
+        string Key, ImmutableArray<string> Tags, HybridCacheEntryFlags Flags, TimeSpan Lifetime, TimeSpan LocalLifetime, long LocalBytesMin)
+    {
+        public HybridCacheEntryContext ToContext() => new(new HybridCacheEntryOptions
+        {
+            Flags = Flags,
+            Expiration = Lifetime,
+            LocalCacheExpiration = LocalLifetime,
+            LocalSize = LocalBytesMin > 0 ? LocalBytesMin : null,
+        });
+    }
 
     // Lifetimes in memory are relative, so the coarse clock suffices. Reading the precise one would take a third of a hit.
     private sealed class Clock(TimeProvider time) : ISystemClock
