@@ -46,6 +46,9 @@ internal static partial class Log
     [LoggerMessage(7, LogLevel.Error, "A value is not cached: its key is blank, has control characters or is longer than {LengthMax}.")]
     public static partial void CacheKeyInvalid(this ILogger logger, int lengthMax);
 
+    [LoggerMessage(16, LogLevel.Error, "A value of the type {Type} is not cached: it cannot be serialized. This is reported once.")]
+    public static partial void CacheValueUnserializable(this ILogger logger, Exception failure, Type type);
+
     [LoggerMessage(9, LogLevel.Warning, "The caches bypass the store and defer invalidations until it responds again: {Reason}")]
     public static partial void CachesCutOff(this ILogger logger, string reason);
 

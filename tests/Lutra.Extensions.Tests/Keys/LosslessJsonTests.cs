@@ -36,7 +36,7 @@ public sealed partial class LosslessJsonTests(RunningStore running)
     }
 
     [Fact]
-    public async Task What_cannot_come_back_is_refused_by_name()
+    public void What_cannot_come_back_is_refused_by_name()
     {
         Assert.Contains("Secretive.count would be lost", RefusalOf(new List<Secretive> { new Secretive().Count() }));
         Assert.Contains("Dog into a Animal, without Breed", RefusalOf<Animal>(new Dog("pug")));
@@ -45,11 +45,23 @@ public sealed partial class LosslessJsonTests(RunningStore running)
         var tuple = Assert.Throws<JsonException>(() => Do.PutJson(key, (1, 2), ValuesJson.Default.Pair));
         Assert.Contains(".Item1 would be lost", tuple.Message);
 
-        await using var cache = new CacheReplica(store);
-        var refused = await Assert.ThrowsAsync<JsonException>(async () => await cache.GetAsync(key, new Secretive().Count()));
-        Assert.Contains("Secretive.count", refused.Message);
-
         string RefusalOf<T>(T value) => Assert.Throws<JsonException>(() => Do.PutJson(key, value)).Message;
+    }
+
+    [Fact]
+    public async Task A_cache_returns_what_it_cannot_store_and_removes_the_older_value_everywhere()
+    {
+        var log = new ListLoggerProvider();
+        await using var one = new CacheReplica(store, log: log);
+        await using var other = new CacheReplica(store);
+        var (plain, counted) = (new Secretive(), new Secretive().Count());
+        Assert.Same(counted, await one.GetAsync(key, counted));
+
+        await other.GetAsync(key, plain);
+        Assert.NotSame(counted, await other.GetAsync(key, counted));
+        await one.Values.SetAsync(key, counted);
+        await Poll.UntilAsync(async () => await other.GetAsync(key, counted) == counted);
+        Assert.Single(log.Lines, line => line.Contains("Secretive is not cached", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -53,10 +53,10 @@ internal sealed class CacheSerializers(IServiceProvider services, JsonSerializer
 
         var options = json ?? Registered(typeof(IHybridCacheSerializer<T>)) ?? Registered(typeof(IHybridCacheSerializer<>));
         if (options is null)
-            return new Json<T>(Reflecting<T>());
+            return new Json<T>(new(Reflecting<T>));
         options = new(options);
         options.MakeReadOnly();
-        return new Json<T>(options.GetTypeInfo<T>());
+        return new Json<T>(new(options.GetTypeInfo<T>));
     }
 
     // Microsoft's cache takes its JSON options from keyed services.
@@ -93,11 +93,12 @@ internal sealed class CacheSerializers(IServiceProvider services, JsonSerializer
             source.FirstSpan[0] == Marker ? source.Slice(1) : throw new FormatException("The cached value is neither text nor bytes.");
     }
 
-    private sealed class Json<T>(JsonTypeInfo<T> type) : IHybridCacheSerializer<T>
+    // A type without a contract fails where it is serialized, as any other that cannot be cached.
+    private sealed class Json<T>(Lazy<JsonTypeInfo<T>> type) : IHybridCacheSerializer<T>
     {
         public T Deserialize(ReadOnlySequence<byte> source) =>
-            LosslessJson.Read(source.IsSingleSegment ? source.FirstSpan : source.ToArray(), type)!;
+            LosslessJson.Read(source.IsSingleSegment ? source.FirstSpan : source.ToArray(), type.Value)!;
 
-        public void Serialize(T value, IBufferWriter<byte> target) => target.Write(LosslessJson.Write(value, type));
+        public void Serialize(T value, IBufferWriter<byte> target) => target.Write(LosslessJson.Write(value, type.Value));
     }
 }

@@ -8,18 +8,24 @@ internal sealed class CachedValue<T>
 {
     private static readonly bool IsShared = CacheSerializers.IsImmutable<T>();
 
-    private readonly IHybridCacheSerializer<T> serializer;
+    // Null for a value that cannot be serialized.
+    private readonly IHybridCacheSerializer<T>? serializer;
     private readonly T shared;
 
-    private CachedValue(IHybridCacheSerializer<T> serializer, ReadOnlyMemory<byte> bytes, T value) =>
-        (this.serializer, Bytes, shared) = (serializer, bytes, IsShared ? value : default!);
+    private CachedValue(IHybridCacheSerializer<T>? serializer, ReadOnlyMemory<byte> bytes, T value) =>
+        (this.serializer, Bytes, shared) = (serializer, bytes, IsShared || serializer is null ? value : default!);
 
     public ReadOnlyMemory<byte> Bytes { get; }
 
     /// <summary>Set before the value enters the local cache.</summary>
     public Proof Proof { get; set; }
 
-    public T Value => IsShared ? shared : serializer.Deserialize(new(Bytes));
+    public bool IsCacheable => serializer is not null;
+
+    public T Value => IsShared || serializer is null ? shared : serializer.Deserialize(new(Bytes));
+
+    /// <summary>A value that only the callers who wait for it get. They share the instance.</summary>
+    public static CachedValue<T> Uncacheable(T value) => new(serializer: null, bytes: default, value);
 
     public static CachedValue<T> Of(T value, IHybridCacheSerializer<T> serializer)
     {

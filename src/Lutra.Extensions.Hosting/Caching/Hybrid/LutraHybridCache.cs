@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Caching.Hybrid;
@@ -29,6 +30,9 @@ internal sealed class LutraHybridCache : HybridCache, IAsyncDisposable, IDisposa
     private readonly CacheMetrics metrics;
     private readonly SharedLoads loads = new();
     private readonly MemoryCache local;
+
+    // The types of which a value could not be serialized. Each is reported once.
+    private readonly ConcurrentDictionary<Type, bool> reportedTypes = new();
 
     public LutraHybridCache(
         CacheConnection connection, string prefix, LutraHybridCacheOptions options, HybridCacheOptions standard,
@@ -80,8 +84,9 @@ internal sealed class LutraHybridCache : HybridCache, IAsyncDisposable, IDisposa
         cancellationToken.ThrowIfCancellationRequested();
         if (!IsValid(key))
             return;
-        var cached = CachedValue<T>.Of(value, serializers.Of<T>());
-        await ReplaceAsync(RequestOf(key, options, tags), cached).WaitAsync(cancellationToken).ConfigureAwait(false);
+        var cached = Serialize(value);
+        var replacing = cached.IsCacheable ? ReplaceAsync(RequestOf(key, options, tags), cached) : RemoveKeyAsync(key);
+        await replacing.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     public override ValueTask RemoveAsync(string key, CancellationToken cancellationToken = default)
@@ -132,6 +137,20 @@ internal sealed class LutraHybridCache : HybridCache, IAsyncDisposable, IDisposa
     private Request RequestOf(string key, HybridCacheEntryOptions? given, IEnumerable<string>? tags) => new(
         key, TaggedStore.TagsOf(tags), FlagsOf(given), given?.Expiration ?? defaults.Expiration ?? ExpirationDefault,
         TaggedStore.Bounded(LocalLifetimeOf(given) ?? defaults.LocalCacheExpiration ?? ExpirationDefault), given?.LocalSize ?? 0);
+
+    private CachedValue<T> Serialize<T>(T value)
+    {
+        try
+        {
+            return CachedValue<T>.Of(value, serializers.Of<T>());
+        }
+        catch (Exception failure)
+        {
+            if (reportedTypes.TryAdd(typeof(T), true))
+                logger.CacheValueUnserializable(failure, typeof(T));
+            return CachedValue<T>.Uncacheable(value);
+        }
+    }
 
     /// <summary>Null if the value stays out of the store.</summary>
     private TaggedEntry? EntryOf<T>(Request request, CachedValue<T> cached) =>
@@ -196,10 +215,10 @@ internal sealed class LutraHybridCache : HybridCache, IAsyncDisposable, IDisposa
                 : await feed.CatchUpAsync().ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
             var context = request.ToContext();
-            cached = CachedValue<T>.Of(await compute(context).ConfigureAwait(false), serializer);
+            cached = Serialize(await compute(context).ConfigureAwait(false));
             request = RequestOf(request.Key, OptionsOf(context), request.Tags);
             proof = proof with { Revision = Math.Max(proof.Revision, readAt.Value) };
-            isStored = await StoreAsync(request, isCurrent ? cached : null, proof, claim).ConfigureAwait(false);
+            isStored = await StoreAsync(request, isCurrent && cached.IsCacheable ? cached : null, proof, claim).ConfigureAwait(false);
             return cached;
         }
         finally
