@@ -6,10 +6,18 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Lutra.Recipes.Json;
 
-/// <summary>Carries the members that a type does not know from a stored value into its update, at any depth.</summary>
+/// <summary>
+/// Carries the members that a type does not know from a stored value into its update: those of the root, and of every instance that the
+/// update keeps. Nothing tells a changed copy of an inner object from another object, so an update that replaces one with such members
+/// throws.
+/// </summary>
 internal sealed class UnknownMembers
 {
+    // The instance from which each node was written, for the original and for its updates.
     private readonly Dictionary<JsonNode, object> objects = [];
+
+    // The node of each instance of the original.
+    private readonly Dictionary<object, JsonNode> instances = new(ReferenceEqualityComparer.Instance);
 
     // By the objects of the original.
     private readonly Dictionary<JsonNode, Member[]> unknown = [];
@@ -24,6 +32,8 @@ internal sealed class UnknownMembers
     {
         (this.stored, this.root) = (stored, root);
         original = Parse(written, value);
+        foreach (var (node, instance) in objects)
+            instances.TryAdd(instance, node);
         NoteUnknown(JsonElement.Parse(stored.Span, SyntaxOf(root)), original, root);
     }
 
@@ -35,7 +45,7 @@ internal sealed class UnknownMembers
             ? null
             : new(stored, value, write(), type);
 
-    /// <exception cref="JsonException">It is unclear which object such a member belongs to.</exception>
+    /// <exception cref="JsonException">The update replaces an inner object that has such members.</exception>
     public byte[] KeepIn(byte[] updated, object? value)
     {
         var (options, syntax) = (root.Options, SyntaxOf(root));
@@ -44,13 +54,14 @@ internal sealed class UnknownMembers
             return updated;
         if (unplaced is not null)
             throw Unclear(unplaced);
-        var pairing = new ObjectPairing(original, merged, objects);
-        if (Array.Find(pairing.Unclear, unknown.ContainsKey) is { } unclear)
-            throw Unclear(unknown[unclear][0].Name);
-        foreach (var (now, was) in pairing.Predecessors)
+        var predecessors = PredecessorsOf(merged);
+        var newTypes = predecessors.Where(each => each.Value is null).Select(each => TypeOf(each.Key)).ToHashSet();
+        if (unknown.Keys.Except(predecessors.Values).FirstOrDefault(gone => newTypes.Contains(TypeOf(gone!))) is { } replaced)
+            throw Unclear(unknown[replaced][0].Name);
+        foreach (var (now, was) in predecessors)
         {
-            foreach (var member in unknown.GetValueOrDefault(was, []))
-                now.AsObject().TryAdd(member.Name, JsonNode.Parse(member.Value.GetRawText()));
+            foreach (var member in was is null ? [] : unknown.GetValueOrDefault(was, []))
+                now.TryAdd(member.Name, JsonNode.Parse(member.Value.GetRawText()));
         }
 
         var bytes = new ArrayBufferWriter<byte>();
@@ -61,6 +72,49 @@ internal sealed class UnknownMembers
 
     private static JsonDocumentOptions SyntaxOf(JsonTypeInfo type) =>
         new() { MaxDepth = type.Options.MaxDepth, AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
+
+    /// <summary>For each object of an update, the object of the original that it is; null if it is new.</summary>
+    private Dictionary<JsonObject, JsonNode?> PredecessorsOf(JsonNode updated)
+    {
+        var keepsRoot = PartsOf(updated).Any(part => ReferenceEquals(objects.GetValueOrDefault(part), objects.GetValueOrDefault(original!)));
+        Dictionary<JsonObject, JsonNode?> found = [];
+        Visit(updated, original);
+        return found;
+
+        // The occupant had the same place, below the predecessor of the parent.
+        void Visit(JsonNode? now, JsonNode? occupant)
+        {
+            if (now is JsonArray array)
+            {
+                var isSameValue = JsonNode.DeepEquals(now, occupant);
+                foreach (var (index, element) in array.Index())
+                    Visit(element, isSameValue ? occupant![index] : null);
+            }
+            else if (now is JsonObject map)
+            {
+                // A structure has no identity but its place and its value. A dictionary only gives places.
+                var was = found[map] = objects.GetValueOrDefault(now) switch
+                {
+                    IEnumerable => occupant,
+                    { } instance when instances.TryGetValue(instance, out var same) => same,
+                    _ when now == updated && !keepsRoot => TypeOf(now) == TypeOf(original!) ? original : null,
+                    null or ValueType when JsonNode.DeepEquals(now, occupant) => occupant,
+                    _ => null,
+                };
+                foreach (var (name, member) in map)
+                    Visit(member, (was as JsonObject)?[name]);
+            }
+        }
+    }
+
+    private static IEnumerable<JsonNode> PartsOf(JsonNode? node) => node switch
+    {
+        JsonObject map => map.SelectMany(member => PartsOf(member.Value)).Prepend(node),
+        JsonArray array => array.SelectMany(PartsOf),
+        _ => [],
+    };
+
+    private Type? TypeOf(JsonNode node) => objects.GetValueOrDefault(node)?.GetType();
 
     private JsonNode? Parse(byte[] written, object? value)
     {
@@ -123,8 +177,8 @@ internal sealed class UnknownMembers
     };
 
     private static JsonException Unclear(string name) => new(
-        $"A stored object has the member '{name}', which its type lacks, and it is unclear whether the update has changed that object or "
-        + "replaced it. Give the type that member, or a property with [JsonExtensionData].");
+        $"The update replaces an inner object whose type lacks its stored member '{name}', and it is unclear whether the new object is a "
+        + "changed copy or another one. Change the object in place, or give its type that member or a property with [JsonExtensionData].");
 
     private static JsonTypeInfo? PartOf(JsonPropertyInfo property, JsonTypeInfo owner) =>
         property.CustomConverter is null && JsonMembers.IsRestored(property, owner)

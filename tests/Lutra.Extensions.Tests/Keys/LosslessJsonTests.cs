@@ -80,7 +80,7 @@ public sealed partial class LosslessJsonTests(RunningStore running)
             {"lines":[{"Sku":"a","Count":1,"Gift":1},{"Sku":"b","Count":1,"Gift":2},{"Sku":"c","Count":1,"Gift":3}],
              "ByName":{"x":{"Sku":"x","Count":1,"Gift":4},"y":{"Sku":"y","Count":1,"Gift":5}},"Paid":false}
             """);
-        await store.UpdateJsonAsync<Order>(key, old => new([old!.Lines[2], old.Lines[1] with { }], new() { ["x"] = old.ByName["x"] }));
+        await store.UpdateJsonAsync<Order>(key, old => new([old!.Lines[2], old.Lines[1]], new() { ["x"] = old.ByName["x"] }));
         await store.UpdateAsync([key], keys => keys.PutJson(key, keys.GetJson<Order>(key)));
         Assert.Equal(
             """{"Lines":[{"Sku":"c","Count":1,"Gift":3},{"Sku":"b","Count":1,"Gift":2}],"ByName":{"x":{"Sku":"x","Count":1,"Gift":4}},"""
@@ -114,6 +114,8 @@ public sealed partial class LosslessJsonTests(RunningStore running)
             old => old with { Last = null, Done = [.. old.Done, old.Last! with { Count = 0 }] },
             old => old with { Open = [old.Open[0]], Last = old.Open[1] with { Count = 0 } },
             old => old with { Done = [.. old.Done, old.Last! with { Count = 0 }], Last = new("z", 9) },
+            old => old with { Last = old.Last! with { Count = 2 } },
+            old => old with { Last = new("another", 7) },
         ];
         foreach (var update in unclear)
         {
@@ -123,38 +125,33 @@ public sealed partial class LosslessJsonTests(RunningStore running)
 
         await store.UpdateJsonAsync<Board>(key, old => old! with { Open = [], Done = [] });
         await store.UpdateJsonAsync<Board>(key, old => old! with { Done = [old.Last!], Last = new("z", 1) });
-        await store.UpdateJsonAsync<Board>(key, old => old! with { First = old.First! with { Count = 2 } });
         Assert.Equal(
-            """{"Open":[],"Done":[{"Sku":"x","Count":1,"Gift":3}],"First":{"Sku":"y","Count":2,"Note":4},"Last":{"Sku":"z","Count":1}}""",
+            """{"Open":[],"Done":[{"Sku":"x","Count":1,"Gift":3}],"First":{"Sku":"y","Count":1,"Note":4},"Last":{"Sku":"z","Count":1}}""",
             await TextAsync());
     }
 
     [Fact]
-    public async Task A_changed_copy_keeps_the_unknown_members_of_its_key_whatever_happens_to_other_keys()
+    public async Task An_entry_of_a_dictionary_keeps_its_unknown_members_under_any_key_and_gives_them_to_no_successor()
     {
-        await store.PutAsync(key, """{"ann":{"N":100,"Mail":"a"},"bob":{"N":0,"Mail":"b"},"cid":{"N":7,"Mail":"c"}}""");
-        await store.UpdateJsonAsync<Dictionary<string, Counter>>(key, old => new()
-        {
-            ["ann"] = old!["ann"] with { N = 0 },
-            ["bob"] = old["bob"] with { N = 100 },
-            ["dan"] = new(1),
-        });
-        Assert.Equal(
-            """{"ann":{"N":0,"Off":false,"Mail":"a"},"bob":{"N":100,"Off":false,"Mail":"b"},"dan":{"N":1,"Off":false}}""",
-            await TextAsync());
+        await store.PutAsync(key, """{"ann":{"N":0,"Mail":"a"},"bob":{"N":0,"Mail":"b"}}""");
+        await Assert.ThrowsAsync<JsonException>(async () =>
+            await store.UpdateJsonAsync<Dictionary<string, Counter>>(key, old => new(old!) { ["ann"] = new(0) }));
 
         await store.UpdateJsonAsync<Dictionary<string, Counter>>(key, old => new() { ["ann"] = old!["ann"], ["bob"] = old["ann"] });
         Assert.Equal("""{"ann":{"N":0,"Off":false,"Mail":"a"},"bob":{"N":0,"Off":false,"Mail":"a"}}""", await TextAsync());
     }
 
     [Fact]
-    public async Task Structures_keep_their_unknown_members_unless_they_may_have_been_swapped()
+    public async Task Structures_keep_their_unknown_members_while_they_are_unchanged_and_in_their_place()
     {
         await store.PutAsync(key, """{"From":{"X":1,"Y":5},"To":{"X":2,"Y":6},"Via":[{"X":3,"Y":7},{"X":3,"Y":8}]}""");
-        await store.UpdateJsonAsync<Route>(key, old => old! with { From = new(4), Via = [new(5), .. old.Via] });
-        Assert.Equal("""{"From":{"X":4,"Y":5},"To":{"X":2,"Y":6},"Via":[{"X":5},{"X":3,"Y":7},{"X":3,"Y":8}]}""", await TextAsync());
+        await store.UpdateJsonAsync<Route>(key, old => old! with { });
+        Assert.Equal("""{"From":{"X":1,"Y":5},"To":{"X":2,"Y":6},"Via":[{"X":3,"Y":7},{"X":3,"Y":8}]}""", await TextAsync());
 
-        Func<Route, Route>[] unclear = [old => old with { From = old.To, To = old.From }, old => old with { Via = [new(3)] }];
+        Func<Route, Route>[] unclear =
+        [
+            old => old with { From = new(4) }, old => old with { From = old.To, To = old.From }, old => old with { Via = [new(3)] },
+        ];
         foreach (var update in unclear)
             await Assert.ThrowsAsync<JsonException>(async () => await store.UpdateJsonAsync<Route>(key, old => update(old!)));
     }
