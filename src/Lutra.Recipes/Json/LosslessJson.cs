@@ -24,8 +24,10 @@ internal static class LosslessJson
         var json = JsonSerializer.SerializeToUtf8Bytes(value, type);
         try
         {
-            if (DerivedFrom(type) is { } derived)
-                JsonSerializer.Serialize(Stream.Null, value, (JsonTypeInfo<T>)derived.Checking.GetTypeInfo(typeof(T)));
+            var checking = (JsonTypeInfo<T>?)DerivedFrom(type)?.Checking.GetTypeInfo(typeof(T));
+            if (checking is not null)
+                JsonSerializer.Serialize(Stream.Null, value, checking);
+            ReadBack(json, value, type, checking ?? type);
             return json;
         }
         catch (JsonException loss)
@@ -86,6 +88,30 @@ internal static class LosslessJson
             return JsonElement.DeepEquals(JsonElement.Parse(json), JsonSerializer.SerializeToElement(value!, type))
                 ? value
                 : throw new JsonException($"A member without a setter would be lost. {failure.Message}", failure);
+        }
+    }
+
+    /// <param name="restored">A contract without the computed members, which may depend on what is not stored.</param>
+    private static void ReadBack<T>(byte[] json, T value, JsonTypeInfo<T> type, JsonTypeInfo<T> restored)
+    {
+        var copy = CopyOf(json, type);
+        if (json.SequenceEqual(JsonSerializer.SerializeToUtf8Bytes(copy, type)))
+            return;
+        if (JsonDifference.PathOf(Written(value), Written(copy), again: Written(value)) is { } path)
+            throw new JsonException("It would be read back as other JSON.", $"${path}", null, null);
+
+        JsonElement Written(T each) => JsonSerializer.SerializeToElement(each, restored);
+    }
+
+    private static T CopyOf<T>(byte[] json, JsonTypeInfo<T> type)
+    {
+        try
+        {
+            return Read(json, type)!;
+        }
+        catch (Exception unreadable) when (unreadable is not (JsonException or OutOfMemoryException))
+        {
+            throw new JsonException($"It could never be read. {unreadable.Message}", unreadable);
         }
     }
 

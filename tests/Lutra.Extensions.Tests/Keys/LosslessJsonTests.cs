@@ -65,6 +65,24 @@ public sealed partial class LosslessJsonTests(RunningStore running)
     }
 
     [Fact]
+    public void A_value_that_would_read_back_as_other_JSON_or_not_at_all_is_refused()
+    {
+        var other = Assert.Throws<JsonException>(() => Do.PutJson(key, new[] { new Prefixed { Path = "a" } }));
+        Assert.Contains("$[0].Path", other.Message);
+        var unreadable = Assert.Throws<JsonException>(() => Do.PutJson(key, new List<int> { 1 }.AsReadOnly()));
+        Assert.Contains("could never be read", unreadable.Message);
+    }
+
+    [Fact]
+    public async Task Members_that_change_by_themselves_and_the_order_of_a_set_are_no_difference()
+    {
+        await store.PutJsonAsync(key, new Salted("otter"));
+        Assert.Equal("otter", (await store.GetJsonAsync<Salted>(key))!.Name);
+        await store.PutJsonAsync(key, Enumerable.Range(0, 20).Select(count => new Item { Count = count }).ToImmutableHashSet());
+        Assert.Equal(20, (await store.GetJsonAsync<ImmutableHashSet<Item>>(key))!.Count);
+    }
+
+    [Fact]
     public async Task Computed_and_ignored_members_and_a_smaller_type_are_no_loss()
     {
         await store.PutJsonAsync(key, new Harmless { Price = 2.5m, Note = "not stored" });
@@ -255,6 +273,22 @@ public sealed partial class LosslessJsonTests(RunningStore running)
 
         [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
         public string? Note { get; set; }
+    }
+
+    private sealed record Salted([property: JsonConverter(typeof(SaltConverter))] string Name);
+
+    private sealed class SaltConverter : JsonConverter<string>
+    {
+        public override string Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            reader.GetString()!.Split(' ')[0];
+
+        public override void Write(Utf8JsonWriter writer, string value, JsonSerializerOptions options) =>
+            writer.WriteStringValue($"{value} {Guid.NewGuid()}");
+    }
+
+    private sealed class Prefixed
+    {
+        public string? Path { get; set => field = $"/{value}"; }
     }
 
     private record Animal;
