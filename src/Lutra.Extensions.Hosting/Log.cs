@@ -28,6 +28,10 @@ internal static partial class Log
     [LoggerMessage(15, LogLevel.Information, "{Report}")]
     public static partial void WorksAgain(this ILogger logger, string report);
 
+    [LoggerMessage(17, LogLevel.Warning,
+        "Settings are not tried on the options, because this container does not list them. Call AddLutraClient or AddLutraNode.")]
+    public static partial void OptionsUnknown(this ILogger logger);
+
     [LoggerMessage(4, LogLevel.Error, "The leader service '{Name}' failed and will start again.")]
     public static partial void WorkFailed(this ILogger logger, Exception failure, string name);
 

@@ -32,11 +32,13 @@ public static class LutraConfigurationExtensions
     /// <exception cref="LutraException">The keys are not optional and cannot be read, or a secret cannot be decrypted.</exception>
     public static IConfigurationBuilder AddLutra(
         this IConfigurationBuilder builder, string endpoints, string prefix, LutraConfigurationOptions options) =>
-        builder.Add(new LutraConfigurationSource(() => LutraClient.Connect(endpoints), OwnsStore: true, prefix, options));
+        builder.Add(new LutraConfigurationSource(
+            log => new LutraClient(new() { Endpoints = Endpoints.ParseList(endpoints), OnFailureReport = log }),
+            OwnsStore: true, prefix, options));
 
     /// <summary>Adds keys of a store that the caller owns, and decrypts the secrets among them.</summary>
     /// <exception cref="LutraException">The keys are not optional and cannot be read, or a secret cannot be decrypted.</exception>
     public static IConfigurationBuilder AddLutra(
         this IConfigurationBuilder builder, ILutraClient store, string prefix, LutraConfigurationOptions options) =>
-        builder.Add(new LutraConfigurationSource(() => store, OwnsStore: false, prefix, options));
+        builder.Add(new LutraConfigurationSource(_ => store, OwnsStore: false, prefix, options));
 }

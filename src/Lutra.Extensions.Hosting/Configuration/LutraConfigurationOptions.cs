@@ -28,10 +28,10 @@ public sealed class LutraConfigurationOptions
 
     /// <summary>
     /// Called when the settings cannot be kept current: the store denies them or has been unavailable for 30 seconds, or a change is
-    /// refused. The configuration keeps all its previous values meanwhile. By default, the message is written to standard error.
+    /// refused. The configuration keeps all its previous values meanwhile. By default, the message goes to the host's log.
     /// </summary>
     public Action<LutraException>? OnReloadError { get; init; }
 
-    /// <summary>Called when the settings are current again after such an error. By default, a line is written to standard error.</summary>
+    /// <summary>Called when the settings are current again after such an error. By default, a line goes to the host's log.</summary>
     public Action? OnReloadResumed { get; init; }
 }

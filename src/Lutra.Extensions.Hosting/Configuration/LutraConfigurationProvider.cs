@@ -7,6 +7,7 @@ using Lutra.Settings.Rollouts;
 using Lutra.Settings.Secrets;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace Lutra.Extensions.Hosting.Configuration;
 
@@ -40,6 +41,10 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
     private SettingsVersion? newest;
     private SettingsVersion? refusedElsewhere;
     private OptionsTrial? trial;
+    private volatile bool isNewestRefused;
+
+    // That of the host, once there is one.
+    private volatile ILogger? logger;
     private bool hasBegun;
     private Task reporting = Task.CompletedTask;
 
@@ -47,7 +52,7 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
     {
         (this.source, options, prefix) = (source, source.Options, source.Folder);
         secrets = new SecretKeyRing(options.SecretKeyFiles, $"{nameof(LutraConfigurationOptions)}.{nameof(options.SecretKeyFiles)}");
-        Store = source.Open();
+        Store = source.Open(Log);
         mayBeginEmpty = isDevelopment || Store is IEmbeddedStore;
         reader = new SettingsReader(Store, prefix);
         rolloutKeys = options.Rollout is null ? null : new RolloutStore(Store, options.Rollout);
@@ -102,10 +107,11 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
 
     /// <summary>Tries the settings on the host's options, now and at each change. Further calls do nothing.</summary>
     /// <exception cref="LutraException">The options refuse required settings, and there are no earlier ones to start with.</exception>
-    public void Guard(OptionsTrial given, IHostApplicationLifetime? lifetime)
+    public void Guard(OptionsTrial given, IHostApplicationLifetime? lifetime, ILogger? hostLogger)
     {
         if (Interlocked.CompareExchange(ref trial, given, null) is not null)
             return;
+        logger = hostLogger;
         Change(() =>
         {
             var refusal = newest is null ? null : Adopt(newest, isFirst: true);
@@ -139,6 +145,16 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
         newest = settings;
         return trial is null && refusedElsewhere?.IsSameAs(settings) == true ? null : Adopt(settings, isFirst);
     });
+
+    /// <summary>Tries refused settings again, because a change of another provider may have made them fit.</summary>
+    public void Reconsider()
+    {
+        if (isNewestRefused && Follows)
+        {
+            Change(() => isNewestRefused ? Adopt(newest!, isFirst: Published is null) : null);
+            rollout?.Wake();
+        }
+    }
 
     // Does not wait for the end of the watch: a reader of the configuration may call this when the watch tells it of a change.
     public void Dispose()
@@ -244,6 +260,7 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
     private LutraException? Adopt(SettingsVersion settings, bool isFirst)
     {
         var refusal = TryPublish(settings, isFirst);
+        isNewestRefused = refusal is not null;
         if (refusal is null)
             loads.Succeeded();
         else
@@ -261,12 +278,30 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
         return null;
     }
 
-    /// <param name="isFirst">Whether all settings are on trial, and not only those that differ from the published ones.</param>
+    /// <param name="isFirst">Whether the application has yet to see settings. They are then compared with none, and with spares.</param>
     private LutraException? Judge(SettingsVersion settings, bool isFirst, out Dictionary<string, string?> data)
     {
-        data = new(StringComparer.OrdinalIgnoreCase);
+        data = [];
         if (settings.Variables.Count == 0 && !options.Optional)
             return new(LutraError.KeyNotFound, $"The prefix '{prefix}' has no settings.");
+        if (!TryDecrypt(settings, out data, out var undecryptable))
+            return undecryptable;
+        if (trial is null || (!isFirst && data.Count == Data.Count && data.All(Data.Contains)))
+            return null;
+
+        List<Dictionary<string, string?>> before = [isFirst ? [] : new(Data, StringComparer.OrdinalIgnoreCase)];
+        foreach (var spare in spares.Skip(spares.IndexOf(settings) + 1))
+        {
+            if (TryDecrypt(spare, out var earlier, out _))
+                before.Add(earlier);
+        }
+
+        return trial.FaultOf(this, data, [.. before], isRunning: !isFirst) is { } fault ? new(LutraError.InvalidArgument, fault) : null;
+    }
+
+    private bool TryDecrypt(SettingsVersion settings, out Dictionary<string, string?> data, out LutraException? undecryptable)
+    {
+        (data, undecryptable) = (new(StringComparer.OrdinalIgnoreCase), null);
         try
         {
             Dictionary<string, string> texts = [];
@@ -278,21 +313,26 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
 
             decrypted = texts;
         }
-        catch (LutraException undecryptable)
+        catch (LutraException failure)
         {
-            return undecryptable;
+            undecryptable = failure;
         }
 
-        var removed = Data.Keys.Except(data.Keys, StringComparer.OrdinalIgnoreCase);
-        string[] changed = [.. data.Where(each => isFirst || !Data.Contains(each)).Select(each => each.Key), .. removed];
-        var fault = changed.Length > 0 ? trial?.FaultOf(this, data, changed, isRunning: !isFirst) : null;
-        return fault is null ? null : new(LutraError.InvalidArgument, fault);
+        return undecryptable is null;
     }
 
     private LutraException CannotStart(LutraException refusal, string remedy) =>
         new(refusal.Error, $"The application cannot start with the settings of '{prefix}'. {refusal.Message} {remedy}");
 
     private void Tell(string what, LutraException cause) => Boundary.Unowned.Run(() => Report(new($"{what} {cause.Message}", cause)));
+
+    private void Log(LutraFailureReport report)
+    {
+        if (logger is null)
+            ClientFailures.WriteToStandardError(report);
+        else
+            logger.Report(report);
+    }
 
     private void Report(LutraFailureReport report)
     {
@@ -301,6 +341,6 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
         else if (report.Cause is null && options.OnReloadResumed is { } onResumed)
             onResumed();
         else
-            ClientFailures.WriteToStandardError(report);
+            Log(report);
     }
 }

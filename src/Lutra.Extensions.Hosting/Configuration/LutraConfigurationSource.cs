@@ -4,7 +4,9 @@ using Microsoft.Extensions.Hosting;
 
 namespace Lutra.Extensions.Hosting.Configuration;
 
-internal sealed record LutraConfigurationSource(Func<ILutraClient> Open, bool OwnsStore, string Prefix, LutraConfigurationOptions Options)
+/// <param name="Open">Gets the log for the reports of a new client.</param>
+internal sealed record LutraConfigurationSource(
+    Func<Action<LutraFailureReport>, ILutraClient> Open, bool OwnsStore, string Prefix, LutraConfigurationOptions Options)
     : IConfigurationSource
 {
     /// <summary>The prefix with a separator at its end, so that <c>shop</c> excludes <c>shop2/</c>.</summary>

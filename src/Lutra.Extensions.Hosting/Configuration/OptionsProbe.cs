@@ -19,7 +19,8 @@ internal abstract class OptionsProbe
     public abstract IEnumerable<string> NamesIn(IServiceProvider scope);
 
     /// <summary>Throws if the options refuse the configuration.</summary>
-    public abstract object Create(TrialServices services, string name);
+    /// <param name="stepped">Called after each step that configures the options.</param>
+    public abstract object Create(TrialServices services, string name, Action? stepped = null);
 
     /// <summary>An object that serves as each of the interfaces through which a service takes these options.</summary>
     /// <param name="kind">The generic definition of the interface that is asked for.</param>
@@ -33,14 +34,19 @@ internal abstract class OptionsProbe
         public override IEnumerable<string> NamesIn(IServiceProvider scope) =>
             scope.GetServices<IOptionsChangeTokenSource<T>>().Select(source => source.Name ?? "").Distinct().DefaultIfEmpty("");
 
-        public override T Create(TrialServices services, string name)
+        public override T Create(TrialServices services, string name, Action? stepped = null)
         {
             var factory = services.Scope.GetRequiredService<IOptionsFactory<T>>();
             if (factory.GetType() == typeof(OptionsFactory<T>))
             {
                 var validators = services.All<IValidateOptions<T>>();
                 validators = [.. validators.Select(each => each is IAsyncValidateOptions<T> slow ? new AwaitedValidator<T>(slow) : each)];
-                factory = new OptionsFactory<T>(services.All<IConfigureOptions<T>>(), services.All<IPostConfigureOptions<T>>(), validators);
+                var afterStep = new ConfigureNamedOptions<T>(name, _ => stepped?.Invoke());
+                var afterPostStep = new PostConfigureOptions<T>(name, _ => stepped?.Invoke());
+                factory = new OptionsFactory<T>(
+                    services.All<IConfigureOptions<T>>().SelectMany(step => new[] { step, afterStep }),
+                    services.All<IPostConfigureOptions<T>>().SelectMany(step => new[] { step, afterPostStep }),
+                    validators);
             }
 
             return factory.Create(name);

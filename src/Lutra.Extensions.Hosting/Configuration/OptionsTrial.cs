@@ -2,16 +2,18 @@ using Lutra.Settings.Documents;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using Values = System.Collections.Generic.Dictionary<string, string?>;
 
 namespace Lutra.Extensions.Hosting.Configuration;
 
 /// <summary>
-/// Tries settings on all options that a host binds to its configuration. Only the thread of the trial sees them, so the application never
-/// reads settings that fail.
+/// Tries settings on all options that a host binds to its configuration. Settings are refused only if some options get less far with them
+/// than with the settings before: through their steps of binding, then through validation. So options that cannot be created outside a
+/// request stop nothing. Only the thread of the trial sees the settings, so the application never reads refused ones.
 /// </summary>
 internal sealed class OptionsTrial(IServiceProvider services, IEnumerable<ServiceDescriptor> registered)
 {
-    private const int NamesMax = 5;
+    private const int FaultsMax = 5;
 
     // Not an AsyncLocal, which would flow into the timers and tasks that a Configure delegate starts.
     [ThreadStatic]
@@ -40,18 +42,16 @@ internal sealed class OptionsTrial(IServiceProvider services, IEnumerable<Servic
     }
 
     /// <summary>Says which settings the options refuse, without their values; null if there are none.</summary>
-    /// <param name="changed">The settings that are on trial. Options that read none of them, and fail already, do not count.</param>
+    /// <param name="before">The earlier settings. The options must get as far as with each of them.</param>
     /// <param name="isRunning">Whether the application may have read options already.</param>
-    public string? FaultOf(
-        IConfigurationProvider provider, Dictionary<string, string?> data, IReadOnlyCollection<string> changed, bool isRunning)
+    public string? FaultOf(IConfigurationProvider provider, Values settings, Values[] before, bool isRunning)
     {
-        // This comes first, so that a singleton which the options need is not created from the candidate, and does not keep it.
-        var known = Run(candidate: null, isRunning).Select(failure => (failure.Options, failure.Cause.Message)).ToHashSet();
         var faults = (
-            from failure in Run(new Candidate(provider, data), isRunning)
-            let read = changed.Where(failure.Asked.Contains).ToArray()
-            where read.Length > 0 || !known.Contains((failure.Options, failure.Cause.Message))
-            select Describe(failure, read.Length > 0 ? read : [.. changed], data)).Take(NamesMax).ToArray();
+            from probe in probes.Value
+            from name in probe.NamesIn(services)
+            let fault = FaultOf(new Subject(provider, probe, name, isRunning), settings, before)
+            where fault is not null
+            select fault).Take(FaultsMax).ToArray();
         return faults.Length > 0 ? string.Join(' ', faults) : null;
     }
 
@@ -68,73 +68,86 @@ internal sealed class OptionsTrial(IServiceProvider services, IEnumerable<Servic
             select service.ServiceType.GenericTypeArguments[0];
     }
 
-    // The messages of binders and validators may quote a secret, so they serve only to choose among the settings.
-    private static string Describe(Failure failure, string[] suspects, Dictionary<string, string?> data)
+    private string? FaultOf(Subject subject, Values settings, Values[] before)
     {
-        var message = failure.Cause.Message;
-        var words = message.Split([.. message.Where(each => !char.IsLetterOrDigit(each) && each != '_').Distinct()]);
-        Predicate<string>[] mentions =
-        [
-            name => message.Contains($"'{name}'", StringComparison.OrdinalIgnoreCase),
-            name => message.Contains($"'{data.GetValueOrDefault(name)}'", StringComparison.OrdinalIgnoreCase),
-            name => words.Contains(ConfigurationPath.GetSectionKey(name), StringComparer.OrdinalIgnoreCase),
-        ];
-        var names = mentions.Select(mention => Array.FindAll(suspects, mention)).FirstOrDefault(named => named.Length > 0, suspects);
-        var list = string.Join(" or ", names.Take(NamesMax).Select(SettingNames.Quote)) + (names.Length > NamesMax ? " or another" : "");
-        return failure.Cause is OptionsValidationException
-            ? $"The setting {list} fails the validation of {failure.Options}."
-            : $"The setting {list} cannot be bound to {failure.Options}.";
+        // This comes first, so that a singleton which the options need is not created from a candidate, and does not keep it.
+        Try(subject, settings: null);
+        var outcome = Try(subject, settings);
+        if (outcome.Failure is null || Array.Find(before, GetsFurther) is not { } better)
+            return null;
+
+        // The messages of binders and validators may quote a secret.
+        var setting = SettingNames.Quote(CauseOf(subject, better, settings, outcome.Failure));
+        var options = subject.Name.Length > 0 ? $"{subject.Probe.TypeName} '{subject.Name}'" : subject.Probe.TypeName;
+        return outcome.Failure is OptionsValidationException
+            ? $"The setting {setting} fails the validation of {options}."
+            : $"The setting {setting} cannot be bound to {options}.";
+
+        bool GetsFurther(Values earlier) => Changes(earlier, settings).Length > 0 && Try(subject, earlier).Progress > outcome.Progress;
     }
 
-    private List<Failure> Run(Candidate? candidate, bool isRunning)
+    private static string[] Changes(Values before, Values after) => [.. after.Keys.Union(before.Keys, StringComparer.OrdinalIgnoreCase)
+        .Where(name => before.GetValueOrDefault(name) != after.GetValueOrDefault(name))];
+
+    /// <summary>Bisects the changes for one with which the failure appears.</summary>
+    private string CauseOf(Subject subject, Values good, Values bad, Exception failure)
     {
-        List<Failure> failures = [];
+        var changed = Changes(good, bad);
+
+        // The failure does not appear with the first "innocent" changes, and does with the first "guilty" ones.
+        var (innocent, guilty) = (0, changed.Length);
+        while (guilty - innocent > 1)
+        {
+            var middle = (innocent + guilty) / 2;
+            var mixed = new Values(good, StringComparer.OrdinalIgnoreCase);
+            foreach (var name in changed[..middle])
+            {
+                mixed.Remove(name);
+                if (bad.TryGetValue(name, out var value))
+                    mixed[name] = value;
+            }
+
+            (innocent, guilty) = Try(subject, mixed).Failure?.Message == failure.Message ? (innocent, middle) : (middle, guilty);
+        }
+
+        return changed[innocent];
+    }
+
+    /// <param name="settings">Null: the published ones.</param>
+    private Outcome Try(Subject subject, Values? settings)
+    {
+        var steps = 0;
         var scope = services.CreateAsyncScope();
         try
         {
-            foreach (var (probe, name) in probes.Value.SelectMany(probe => probe.NamesIn(scope.ServiceProvider), ValueTuple.Create))
-            {
-                try
-                {
-                    (shown = candidate)?.Asked.Clear();
-                    probe.Create(new(scope.ServiceProvider, described.Value, isRunning: false), name);
-                    if (isRunning)
-                        probe.Create(new(scope.ServiceProvider, described.Value, isRunning), name);
-                }
-                catch (Exception cause) when (cause is not ObjectDisposedException)
-                {
-                    var options = name.Length > 0 ? $"{probe.TypeName} '{name}'" : probe.TypeName;
-                    failures.Add(new(options, cause, new(candidate?.Asked ?? [], StringComparer.OrdinalIgnoreCase)));
-                }
-                finally
-                {
-                    shown = null;
-                }
-            }
+            shown = settings is null ? null : new Candidate(subject.Provider, settings);
+            subject.Probe.Create(new(scope.ServiceProvider, described.Value, isRunning: false), subject.Name, () => steps++);
+            if (subject.IsRunning)
+                subject.Probe.Create(new(scope.ServiceProvider, described.Value, isRunning: true), subject.Name, () => steps++);
+            return new(int.MaxValue, Failure: null);
+        }
+        catch (Exception failure) when (failure is not ObjectDisposedException)
+        {
+            return new(failure is OptionsValidationException ? steps + 1 : steps, failure);
         }
         finally
         {
+            shown = null;
             scope.DisposeAsync().AsTask().GetAwaiter().GetResult();
         }
-
-        return failures;
     }
 
-    /// <param name="Asked">The settings that the options looked for.</param>
-    private sealed record Failure(string Options, Exception Cause, HashSet<string> Asked);
+    /// <summary>The options of one type and name, and the provider whose settings are tried on them.</summary>
+    /// <param name="IsRunning">Whether the application may have read options already.</param>
+    private sealed record Subject(IConfigurationProvider Provider, OptionsProbe Probe, string Name, bool IsRunning);
+
+    /// <param name="Progress">Greater for options that got further.</param>
+    private readonly record struct Outcome(int Progress, Exception? Failure);
 
     private sealed class Candidate : ConfigurationProvider
     {
-        public Candidate(IConfigurationProvider owner, Dictionary<string, string?> data) => (Owner, Data) = (owner, data);
+        public Candidate(IConfigurationProvider owner, Values data) => (Owner, Data) = (owner, data);
 
         public IConfigurationProvider Owner { get; }
-
-        public List<string> Asked { get; } = [];
-
-        public override bool TryGet(string key, out string? value)
-        {
-            Asked.Add(key);
-            return base.TryGet(key, out value);
-        }
     }
 }

@@ -4,6 +4,7 @@ using System.Reflection;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
 
 namespace Lutra.Extensions.Hosting.Configuration;
@@ -17,21 +18,30 @@ internal sealed class SettingsGuard : IHostedService
 {
     private static readonly Lazy<IDisposable> Listening = new(() => DiagnosticListener.AllListeners.Subscribe(new HostFinder()));
 
-    private SettingsGuard(IServiceProvider services, IEnumerable<ServiceDescriptor> registered)
+    /// <param name="registered">Null if the container does not tell.</param>
+    private SettingsGuard(IServiceProvider services, IEnumerable<ServiceDescriptor>? registered)
     {
         var (configuration, lifetime) = (services.GetService<IConfiguration>(), services.GetService<IHostApplicationLifetime>());
         if (configuration is null)
             return;
-        var trial = new OptionsTrial(services, registered);
+        var logger = services.GetService<ILoggerFactory>()?.CreateLogger("Lutra.Settings");
+        if (registered is null)
+            logger?.OptionsUnknown();
+        var trial = new OptionsTrial(services, registered ?? []);
         GuardAll();
 
         // A provider can also be added to a running host.
-        ChangeToken.OnChange(configuration.GetReloadToken, GuardAll);
+        ChangeToken.OnChange(configuration.GetReloadToken, () =>
+        {
+            GuardAll();
+            foreach (var provider in ProvidersOf(configuration))
+                provider.Reconsider();
+        });
 
         void GuardAll()
         {
             foreach (var provider in ProvidersOf(configuration))
-                provider.Guard(trial, lifetime);
+                provider.Guard(trial, lifetime, logger);
         }
     }
 
@@ -85,12 +95,11 @@ internal sealed class SettingsGuard : IHostedService
         // A container that is built has no public list of its services.
         [DynamicDependency(Descriptors, $"{Container}.ServiceLookup.CallSiteFactory", Container)]
         [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "The field is kept.")]
-        private static IEnumerable<ServiceDescriptor> RegistrationsOf(IServiceProvider services)
+        private static IEnumerable<ServiceDescriptor>? RegistrationsOf(IServiceProvider services)
         {
             var catalog = services.GetService<IServiceProviderIsService>();
             return catalog?.GetType().GetField(Descriptors, BindingFlags.Instance | BindingFlags.NonPublic)?.GetValue(catalog)
-                as IEnumerable<ServiceDescriptor> ?? throw new InvalidOperationException(
-                    "Lutra cannot find this container's options to try settings on. Call services.AddHealthChecks().AddLutra().");
+                as IEnumerable<ServiceDescriptor>;
         }
     }
 }

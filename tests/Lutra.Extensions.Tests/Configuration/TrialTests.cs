@@ -1,0 +1,109 @@
+using Lutra.Extensions.Tests.Support;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace Lutra.Extensions.Tests.Configuration;
+
+/// <summary>The trial of options stops no host whose stored settings are good.</summary>
+public sealed class TrialTests(RunningStore running)
+{
+    private readonly LutraNode store = running.Node;
+    private readonly string prefix = $"{Guid.NewGuid()}/";
+    private readonly ListLoggerProvider log = new();
+
+    [Fact]
+    public async Task Options_that_need_a_request_stop_nothing_and_still_refuse_what_cannot_be_bound()
+    {
+        await store.PutAsync($"{prefix}Pool/Min", "20");
+        var builder = Builder(prefix);
+        builder.Services.AddOptions<Pool>().BindConfiguration("Pool").Configure(_ => throw new InvalidOperationException("No request."));
+        using var host = builder.Build();
+        await store.PutAsync($"{prefix}Pool/Min", "30");
+        await Poll.UntilAsync(() => builder.Configuration["Pool:Min"] == "30");
+
+        await store.PutAsync($"{prefix}Pool/Min", "1,000");
+        await UntilLoggedAsync("The setting 'Pool:Min' cannot be bound to Pool.");
+        Assert.Equal("30", builder.Configuration["Pool:Min"]);
+    }
+
+    [Fact]
+    public async Task A_refusal_names_its_cause_among_other_changes_of_the_same_options()
+    {
+        await store.ApplySettingsAsync(prefix, """{ "Pool": { "Max": 100, "Min": 10, "Name": "a", "Port": 1 } }""");
+        var builder = Builder(prefix);
+        builder.Services.AddOptions<Pool>().BindConfiguration("Pool")
+            .Validate(pool => pool.Min < pool.Max, "Empty.").Validate(pool => pool.Name != "reserved", "Taken.");
+        using var host = builder.Build();
+        await store.ApplySettingsAsync(prefix, """{ "Pool": { "Max": 5, "Min": 1, "Name": "reserved", "Port": 2 } }""");
+        await UntilLoggedAsync("The setting 'Pool:Name' fails the validation of Pool.");
+    }
+
+    [Fact]
+    public async Task A_refusal_ends_when_a_change_under_another_prefix_makes_the_settings_fit()
+    {
+        await store.PutAsync($"{prefix}common/Pool/Min", "10");
+        await store.PutAsync($"{prefix}shop/Pool/Max", "100");
+        var builder = Builder($"{prefix}common/", $"{prefix}shop/");
+        builder.Services.AddOptions<Pool>().BindConfiguration("Pool").Validate(pool => pool.Min < pool.Max);
+        using var host = builder.Build();
+        await store.PutAsync($"{prefix}common/Pool/Min", "500");
+        await UntilLoggedAsync("'Pool:Min' fails");
+
+        await store.PutAsync($"{prefix}shop/Pool/Max", "900");
+        await Poll.UntilAsync(() => host.Services.GetRequiredService<IOptionsMonitor<Pool>>().CurrentValue is { Min: 500, Max: 900 });
+        await UntilLoggedAsync("are current again");
+    }
+
+    [Fact]
+    public async Task A_host_whose_container_does_not_list_its_services_starts_and_is_told()
+    {
+        await store.PutAsync($"{prefix}Pool/Min", "20");
+        var builder = Builder(prefix);
+        builder.ConfigureContainer(new OpaqueContainers());
+        using var host = builder.Build();
+        Assert.Equal("20", builder.Configuration["Pool:Min"]);
+        Assert.Single(log.Lines, line => line.Contains("Settings are not tried", StringComparison.Ordinal));
+    }
+
+    private HostApplicationBuilder Builder(params string[] prefixes)
+    {
+        var builder = Hosts.Create();
+        builder.Logging.AddProvider(log);
+        foreach (var each in prefixes)
+            builder.Configuration.AddLutra(store, each, reloadOnChange: true);
+        return builder;
+    }
+
+    private Task UntilLoggedAsync(string text) =>
+        Poll.UntilAsync(() => log.Lines.Any(line => line.Contains(text, StringComparison.Ordinal)), () => string.Join('\n', log.Lines));
+
+    private sealed class Pool
+    {
+        public int Min { get; set; }
+
+        public int Max { get; set; }
+
+        public string? Name { get; set; }
+
+        public int Port { get; set; }
+    }
+
+    private sealed class OpaqueContainers : IServiceProviderFactory<IServiceCollection>
+    {
+        public IServiceCollection CreateBuilder(IServiceCollection services) => services;
+
+        public IServiceProvider CreateServiceProvider(IServiceCollection containerBuilder) =>
+            new Opaque(containerBuilder.BuildServiceProvider());
+    }
+
+    private sealed class Opaque(ServiceProvider inner) : IServiceProvider, IDisposable
+    {
+        public object? GetService(Type serviceType) =>
+            serviceType == typeof(IServiceProviderIsService) ? null : inner.GetService(serviceType);
+
+        public void Dispose() => inner.Dispose();
+    }
+}
