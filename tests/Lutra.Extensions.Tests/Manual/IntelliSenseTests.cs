@@ -11,7 +11,10 @@ public sealed class IntelliSenseTests
     private const BindingFlags Declared = BindingFlags.Public | BindingFlags.Instance | BindingFlags.Static | BindingFlags.DeclaredOnly;
 
     private static readonly string[] Packages =
-        ["Abstractions", "Client", "Extensions.Hosting", "Extensions.Node", "Extensions.Orleans", "Extensions.OutputCaching"];
+    [
+        "Abstractions", "Recipes", "Settings", "Client",
+        "Extensions.Hosting", "Extensions.Node", "Extensions.Orleans", "Extensions.OutputCaching",
+    ];
 
     // The rest of the node's package is for those who write a server or a destination of backups.
     private static readonly Type[] OfNode = [typeof(LutraNode), typeof(LutraNodeOptions), typeof(global::Lutra.Node.NodeEvent)];
