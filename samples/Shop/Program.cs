@@ -15,6 +15,12 @@ using Shop;
 
 var builder = WebApplication.CreateSlimBuilder(args);
 builder.AddLutraNode();
+builder.AddLutraSettings("settings/", new LutraConfigurationOptions
+{
+    Optional = true,
+    Rollout = "rollouts/shop/",
+    FallbackFile = builder.Configuration["Lutra:Directory"] is { } directory ? Path.Combine(directory, "settings.json") : null,
+});
 builder.Services.AddLutraHybridCache(options => options.JsonSerializerOptions = ShopJson.Default.Options);
 builder.Services.AddLutraOutputCache();
 builder.Services.AddLeaderService<Reporting>("leaders/reporting");
@@ -26,13 +32,6 @@ builder.Services.ConfigureHttpJsonOptions(options => options.SerializerOptions.T
 
 var app = builder.Build();
 var store = app.Services.GetRequiredService<ILutraClient>();
-var directory = app.Services.GetRequiredService<LutraNode>().Options.Directory;
-builder.Configuration.AddLutra(store, "settings/", new LutraConfigurationOptions
-{
-    Optional = true,
-    Rollout = "rollouts/shop/",
-    FallbackFile = Path.Combine(directory, "settings.json"),
-});
 app.UseOutputCache();
 app.MapGet("/alive", () => "yes");
 app.MapHealthChecks("/ready");

@@ -1,5 +1,6 @@
 using Lutra.Client;
 using Lutra.Recipes.Stores;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lutra.Extensions.Hosting;
@@ -7,7 +8,11 @@ namespace Lutra.Extensions.Hosting;
 /// <summary>A store of <c>AddLutraClient</c> or <c>AddLutraNode</c>. The application may have wrapped it in a client of its own.</summary>
 /// <param name="Key">Its service key.</param>
 /// <param name="Section">The section of its settings.</param>
-internal sealed record RegisteredStore(string? Key, string Section, Func<IServiceProvider, string?> Prefix);
+internal sealed record RegisteredStore(string? Key, string Section, Func<IServiceProvider, string?> Prefix)
+{
+    /// <summary>Reads a client's settings before the host is built. Null for a node.</summary>
+    public Func<IConfiguration, LutraClientSettings>? ClientSettings { get; init; }
+}
 
 /// <summary>Puts the keys of the services below the application's prefix. It never invents one, because that would move keys.</summary>
 internal static class ServicePrefixes

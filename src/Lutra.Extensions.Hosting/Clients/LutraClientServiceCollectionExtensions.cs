@@ -33,12 +33,20 @@ public static class LutraClientServiceCollectionExtensions
         ArgumentException.ThrowIfNullOrEmpty(name);
         services.AddSingleton<IValidateOptions<LutraClientSettings>>(new ClientSettingsValidation(name));
         var options = services.AddOptions<LutraClientSettings>(name)
-            .Configure<IServiceProvider>((settings, provider) => Bind(settings, name, provider));
+            .Configure<IServiceProvider>((settings, provider) => Bind(settings, name, provider.GetService<IConfiguration>()));
         if (configure is not null)
             options.Configure(configure);
         SettingsGuard.AddTo(services);
-        services.AddSingleton(new RegisteredStore(serviceKey, name, provider => SettingsOf(provider, name).Prefix));
+        services.AddSingleton(new RegisteredStore(serviceKey, name, provider => SettingsOf(provider, name).Prefix) { ClientSettings = Read });
         return services.CheckAtStart(provider => CheckSettings(provider, name, serviceKey));
+
+        LutraClientSettings Read(IConfiguration configuration)
+        {
+            var settings = new LutraClientSettings();
+            Bind(settings, name, configuration);
+            configure?.Invoke(settings);
+            return settings;
+        }
     }
 
     // A test may have replaced the client, as with a node in memory, and then needs no settings for it.
@@ -58,9 +66,9 @@ public static class LutraClientServiceCollectionExtensions
     private static LutraClientSettings SettingsOf(IServiceProvider provider, string name) =>
         provider.GetRequiredService<IOptionsMonitor<LutraClientSettings>>().Get(name);
 
-    private static void Bind(LutraClientSettings settings, string name, IServiceProvider provider)
+    private static void Bind(LutraClientSettings settings, string name, IConfiguration? configuration)
     {
-        if (provider.GetService<IConfiguration>() is not { } configuration)
+        if (configuration is null)
             return;
         var section = SettingsSection.OfClient(configuration, name);
         section.Bind(settings, static binder => binder.ErrorOnUnknownConfiguration = true);

@@ -24,6 +24,8 @@ internal sealed class SettingsGuard : IHostedService
         var (configuration, lifetime) = (services.GetService<IConfiguration>(), services.GetService<IHostApplicationLifetime>());
         if (configuration is null)
             return;
+        foreach (var deferred in services.GetServices<DeferredSettings>())
+            deferred.ReadFrom(services.GetStore(store: null));
         var logger = services.GetService<ILoggerFactory>()?.CreateLogger("Lutra.Settings");
         if (registered is null)
             logger?.OptionsUnknown();
@@ -80,7 +82,8 @@ internal sealed class SettingsGuard : IHostedService
 
         public void OnNext(KeyValuePair<string, object?> value)
         {
-            if (value.Value is IHost { Services: var services } && ProvidersOf(services.GetService<IConfiguration>()).Any())
+            if (value.Value is IHost { Services: var services }
+                && (ProvidersOf(services.GetService<IConfiguration>()).Any() || services.GetService<DeferredSettings>() is not null))
                 _ = services.GetService<SettingsGuard>() ?? new SettingsGuard(services, RegistrationsOf(services));
         }
 

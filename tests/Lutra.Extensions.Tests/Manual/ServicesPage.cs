@@ -14,14 +14,16 @@ internal static class ServicesPage
     public static void AddSecrets(WebApplicationBuilder builder, string endpoints, string keyFile)
     {
         var options = new LutraConfigurationOptions { ReloadOnChange = true, SecretKeyFiles = [keyFile] };
-        builder.Configuration.AddLutra(endpoints, "shop/", options);
+        builder.AddLutraClient("store", client => client.Endpoints = [endpoints]);
+        builder.AddLutraSettings("shop/", options);
     }
 
     public static void AddRollout(WebApplicationBuilder builder, string endpoints, string file)
     {
         builder.Services.AddOptions<MailOptions>().BindConfiguration("Mail").Validate(mail => mail.Port > 0);
         var options = new LutraConfigurationOptions { Rollout = "rollouts/shop/", FallbackFile = file };
-        builder.Configuration.AddLutra(endpoints, "shop/", options);
+        builder.AddLutraClient("store", client => client.Endpoints = [endpoints]);
+        builder.AddLutraSettings("shop/", options);
     }
 
     public static async Task RunAsync(WebApplicationBuilder builder, string endpoints, string url)
@@ -31,6 +33,7 @@ internal static class ServicesPage
         builder.Services.AddLutraOutputCache();
         builder.Services.AddLutraCache();
         builder.Services.AddLutraDistributedLocks();
+        builder.AddLutraSettings("shop/");
         builder.Configuration.AddLutra(endpoints, "shop/", reloadOnChange: true);
         builder.Services.AddDataProtection().SetApplicationName("shop").PersistKeysToLutra();
         var app = builder.Build();
