@@ -18,7 +18,7 @@ public sealed class CheckoutTests
     }
 
     [Fact]
-    public async Task On_macOS_the_tool_is_one_managed_package()
+    public async Task On_macOS_the_tool_is_managed_code()
     {
         using var checkout = new FakeCheckout("pack");
         checkout.Write("src/Lutra.Cli/obj/project.assets.json", "");
