@@ -151,7 +151,7 @@ internal sealed partial class LutraProcess : IDisposable
     }
 
     /// <summary>Sends SIGCONT.</summary>
-    public void Continue() => Signal(PosixSignal.SIGCONT);
+    public void Continue() => Signal((PosixSignal)18); // Its name is refused in code that may run on Windows.
 
     public async Task ExitedAsync(TimeSpan atMost)
     {
