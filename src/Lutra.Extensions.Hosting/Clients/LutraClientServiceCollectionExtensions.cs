@@ -37,7 +37,8 @@ public static class LutraClientServiceCollectionExtensions
         if (configure is not null)
             options.Configure(configure);
         SettingsGuard.AddTo(services);
-        services.AddSingleton(new RegisteredStore(serviceKey, name, provider => SettingsOf(provider, name).Prefix) { ClientSettings = Read });
+        services.AddSingleton(
+            new RegisteredStore(serviceKey, name, provider => SettingsOf(provider, name).Prefix) { ClientSettings = Read });
         return services.CheckAtStart(provider => CheckSettings(provider, name, serviceKey));
 
         LutraClientSettings Read(IConfiguration configuration)

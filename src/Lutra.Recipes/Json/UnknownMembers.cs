@@ -76,7 +76,8 @@ internal sealed class UnknownMembers
     /// <summary>For each object of an update, the object of the original that it is; null if it is new.</summary>
     private Dictionary<JsonObject, JsonNode?> PredecessorsOf(JsonNode updated)
     {
-        var keepsRoot = PartsOf(updated).Any(part => ReferenceEquals(objects.GetValueOrDefault(part), objects.GetValueOrDefault(original!)));
+        var oldRoot = objects.GetValueOrDefault(original!);
+        var keepsRoot = PartsOf(updated).Any(part => ReferenceEquals(objects.GetValueOrDefault(part), oldRoot));
         Dictionary<JsonObject, JsonNode?> found = [];
         Visit(updated, original);
         return found;

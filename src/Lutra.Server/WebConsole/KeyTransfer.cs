@@ -115,7 +115,8 @@ internal static class KeyTransfer
         call.RequireNoQuery();
         var keys = await JsonBody.ReadAsync(call, static (body, _) => body, ConsoleJson.Default.ImportedKeyArray);
         if (keys.Length is 0 or > LutraLimits.AtomicWriteKeysMax || keys.Any(each => each is not { Key.Length: > 0 }))
-            throw new RefusedException(Problem.Malformed($"A batch must have 1 to {LutraLimits.AtomicWriteKeysMax} keys, none of them empty."));
+            throw new RefusedException(
+                Problem.Malformed($"A batch must have 1 to {LutraLimits.AtomicWriteKeysMax} keys, none of them empty."));
         return keys;
     }
 

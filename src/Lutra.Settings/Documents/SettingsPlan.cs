@@ -46,7 +46,8 @@ internal sealed class SettingsPlan
         changes.Sort(static (left, right) => StoredSettings.KeyOrder.Compare(left.Key, right.Key));
         changed = new(changes.Select(static each => each.Key), StoredSettings.KeyOrder);
         if (changes.Count > LutraLimits.AtomicWriteKeysMax)
-            throw new LutraException(LutraError.TooLarge, $"This would change {changes.Count} keys; the limit is {LutraLimits.AtomicWriteKeysMax}.");
+            throw new LutraException(
+                LutraError.TooLarge, $"This would change {changes.Count} keys; the limit is {LutraLimits.AtomicWriteKeysMax}.");
     }
 
     /// <summary>In key order. The new versions have no revision yet.</summary>

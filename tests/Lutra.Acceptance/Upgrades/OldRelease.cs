@@ -15,7 +15,7 @@ internal static class OldRelease
 
     private static string Built => Path.Combine(AppContext.BaseDirectory, $"release-{Version}");
 
-    /// <summary>The command of its program. A variable such as LUTRA_PROGRAM_0_11_0 names a binary to use instead of building one.</summary>
+    /// <summary>The command of its program. A variable such as LUTRA_PROGRAM_0_11_0 names a binary to use in its place.</summary>
     public static async Task<string[]> ProgramAsync()
     {
         if (Environment.GetEnvironmentVariable($"LUTRA_PROGRAM_{Version.Replace('.', '_')}") is { Length: > 0 } program)

@@ -56,7 +56,8 @@ public sealed class ExpiringPutTests(RunningStore store)
     {
         var options = new WriteOptions("overtaken");
         ILutraClient stalled = new OvertakenClient(
-            store.Node, async () => await store.Node.PutExpiringAsync(Do.Put("expiring/overtaken", "otter"), TimeSpan.FromHours(1), options));
+            store.Node,
+            async () => await store.Node.PutExpiringAsync(Do.Put("expiring/overtaken", "otter"), TimeSpan.FromHours(1), options));
         await Assert.ThrowsAsync<LutraException>(
             async () => await stalled.PutExpiringAsync(Do.Put("expiring/overtaken", "otter"), TimeSpan.FromHours(1), options));
         Assert.Equal("otter", (await store.Node.GetAsync("expiring/overtaken"))?.Text());

@@ -29,7 +29,8 @@ internal sealed class ChangePrinter(ResultWriter writer, bool withLeases, DiffVi
 
     // Pipes and --patch list every key, and no rename is larger than these bounds.
     private bool MayBeRename =>
-        view is { IsWhole: false } && keys == 0 && held.Count <= LutraLimits.AtomicWriteKeysMax && heldBytes <= 2 * SettingsDocument.SizeBytesMax;
+        view is { IsWhole: false } && keys == 0
+        && held.Count <= LutraLimits.AtomicWriteKeysMax && heldBytes <= 2 * SettingsDocument.SizeBytesMax;
 
     private bool HasOmittedKeys => keys > KeysShown && view is not { IsWhole: true };
 
