@@ -33,6 +33,15 @@ test('a list is one value when two people change it', () => {
   assert.equal(documentOf(settings({ 's/0': 'a', 's/1': 'b', 't/1': 'c' })), '{"s":["a","b"],"t":{"1":"c"}}');
 });
 
+test('a list is one value also in its own folder, and with colons', () => {
+  for (const [list, port] of [['', '/port'], ['s:', ':port']]) {
+    const base = settings({ [`${list}0${port}`]: '80', [`${list}1${port}`]: '81', [`${list}2${port}`]: '82' });
+    const draft = settings({ [`${list}0${port}`]: '81', [`${list}1${port}`]: '82' });
+    const current = new Map([...base, [`${list}1${port}`, '8443']]);
+    assert.deepEqual(merge(base, draft, current, () => false), current);
+  }
+});
+
 test('a joined document has exactly its keys', () => {
   const keys = new Map([['a', '1'], ['a/b', '2'], ['c%2Fd', '3'], ['e//f', ''], ['__proto__/x', '4'], ['', '5'], ['toJSON', '6']]);
   assert.deepEqual(new Map(parseExportedDocument('', documentOf(keys)).map(({ key, value }) => [decode(key), decode(value)])), keys);

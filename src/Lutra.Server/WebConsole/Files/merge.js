@@ -35,12 +35,12 @@ export const contentOf = (version, paths) => JSON.stringify(paths.filter(path =>
  */
 function valuesOf(paths) {
   const foldersBefore = (/** @type {RegExp} */ element, /** @type {string} */ path) =>
-    [...path.matchAll(element)].map(({ index }) => path.slice(0, index + 1));
-  const lists = new Set(paths.flatMap(path => foldersBefore(/\/0(?=\/|$)/g, path)));
+    [...path.matchAll(element)].map(({ index }) => path.slice(0, index));
+  const lists = new Set(paths.flatMap(path => foldersBefore(/(?<=^|[/:])0(?=[/:]|$)/g, path)));
   /** @type {Map<string, string[]>} */
   const values = new Map();
   for (const path of paths) {
-    const name = foldersBefore(/\/\d+(?=\/|$)/g, path).find(folder => lists.has(folder)) ?? path;
+    const name = foldersBefore(/(?<=^|[/:])\d+(?=[/:]|$)/g, path).find(folder => lists.has(folder)) ?? path;
     const group = values.get(name) ?? [];
     group.push(path);
     values.set(name, group);
