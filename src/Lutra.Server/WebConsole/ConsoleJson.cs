@@ -39,7 +39,9 @@ internal sealed record MistakeView(string Kind, string Text)
 internal sealed record ImportVerdict(MistakeView[] Mistakes, IReadOnlyList<byte[]> Spared);
 
 /// <param name="Text">Null unless it is a settings file.</param>
-internal sealed record FilePiece(IReadOnlyList<ImportedKey> Keys, IReadOnlyList<string> Notes, string? Text = null);
+/// <param name="Records">The indexes of the keys that are records of services.</param>
+internal sealed record FilePiece(
+    IReadOnlyList<ImportedKey> Keys, IReadOnlyList<int> Records, IReadOnlyList<string> Notes, string? Text = null);
 
 /// <param name="Preview">The beginning of the value.</param>
 /// <param name="Match">The part of the value that a search has found, with secrets masked.</param>

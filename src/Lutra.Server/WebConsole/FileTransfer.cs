@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Lutra.Abstractions.Keys;
 using Lutra.Abstractions.Text;
 using Lutra.Recipes.Keys;
 using Lutra.Server.Calls.Errors;
@@ -57,7 +58,7 @@ internal static class FileTransfer
         {
             var text = TextInput.Decode(body, name);
             var utf8 = Encoding.UTF8.GetBytes(text);
-            piece = line > 1 || ExportFormats.IsExport(utf8) ? await ReadKeysAsync(utf8, name, line) : new FilePiece([], [], text);
+            piece = line > 1 || ExportFormats.IsExport(utf8) ? await ReadKeysAsync(utf8, name, line) : new FilePiece([], [], [], text);
         }
 
         call.Body?.Release();
@@ -68,12 +69,16 @@ internal static class FileTransfer
     {
         using var input = new MemoryStream(utf8);
         var (reader, filter, keys) = (new ImportReader(input, firstLine), new ImportFilter(), new List<ImportedKey>());
+        List<int> records = [];
         try
         {
             while (await reader.ReadAsync(CancellationToken.None) is { } line)
             {
-                if (filter.Takes(line))
-                    keys.Add(ImportedKey.Of(line, revision: 0));
+                if (!filter.Takes(line))
+                    continue;
+                if (KeyKinds.Of(new KeyValue(line.Put.Key, line.Put.Value, default, default, Version: 1, Lease: 0)) == KeyKind.Record)
+                    records.Add(keys.Count);
+                keys.Add(ImportedKey.Of(line, revision: 0));
             }
         }
         catch (ImportException fault)
@@ -81,6 +86,6 @@ internal static class FileTransfer
             throw new RefusedException(Problem.Malformed($"Line {fault.Line} of {name} cannot be imported: {fault.Message}."));
         }
 
-        return new FilePiece(keys, [.. filter.Notes]);
+        return new FilePiece(keys, records, [.. filter.Notes]);
     }
 }

@@ -5,7 +5,7 @@ import { areEqual, decode, encode, headOf, show, startsWith, toBase64 } from './
 /**
  * @import { Bytes } from './bytes.js'
  * @import { Change } from './difference.js'
- * @typedef {{ key: Bytes, value: Bytes, ttl?: number }} Pair
+ * @typedef {{ key: Bytes, value: Bytes, ttl?: number, isRecord?: boolean }} Pair
  * @typedef {Pair & { revision: number, isLeased: boolean }} Stored
  * @typedef {Change & { revision: number, ttl?: number }} Write It is made only if the key still has the revision.
  */

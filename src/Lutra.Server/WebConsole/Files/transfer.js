@@ -120,7 +120,7 @@ export async function importFile(caller, prefix, file) {
   const read = lines ?? (fitsRequest ? await parseDocument(folder, text) : null) ?? parseExportedDocument(folder, text);
   if (read.length === 0)
     throw new Error([`${file.name} has no keys to import.`, ...remarks].join(' '));
-  const pairs = await moveInto(prefix, read, file.name);
+  const pairs = await moveInto(prefix, read, file.name, remarks);
   return pairs ? confirmImport(prefix, file, await planBatches(caller, prefix, pairs, remarks)) : undefined;
 }
 
@@ -282,14 +282,16 @@ async function readFile(caller, file) {
   const remarks = [];
   for (const { piece, line } of piecesOf(bytes, bytesMax)) {
     const request = { body: new Blob([piece]), query: { name: file.name, line }, isRead: true };
-    /** @type {{ keys: { key: string, value: string, ttl: number }[], notes: string[], text?: string }} */
-    const { keys, notes, text } = await call('POST', 'console/read', request)
+    /** @type {{ keys: { key: string, value: string, ttl: number }[], records: number[], notes: string[], text?: string }} */
+    const { keys, records, notes, text } = await call('POST', 'console/read', request)
       .catch(fault => Promise.reject(file.size > bytesMax && fault.status === 400 ? new Error(`${fault.message} ${tooLarge}`) : fault));
     if (text !== undefined) {
       const whole = file.size > bytesMax ? decode(bytes)?.replace(/^\ufeff/, '') : text;
       return whole === undefined ? Promise.reject(new Error(`${file.name} cannot be read. ${tooLarge}`)) : { text: whole, remarks: [] };
     }
-    lines.push(keys.map(({ key, value, ttl }) => ({ key: fromBase64(key), value: fromBase64(value), ttl })));
+    const ofServices = new Set(records);
+    lines.push(keys.map(({ key, value, ttl }, at) =>
+      ({ key: fromBase64(key), value: fromBase64(value), ttl, isRecord: ofServices.has(at) })));
     remarks.push(...notes);
   }
   return { text: '', lines: lines.flat(), remarks };
@@ -314,11 +316,13 @@ async function parseDocument(prefix, body) {
 
 /**
  * Lines have whole keys. If they are those of another folder, this asks which part of them to replace; null if the user cancels.
+ * The result is then a copy, which carries no records of services.
  * @param {Bytes} prefix
  * @param {Pair[]} pairs
  * @param {string} fileName
+ * @param {string[]} remarks
  */
-async function moveInto(prefix, pairs, fileName) {
+async function moveInto(prefix, pairs, fileName, remarks) {
   if (pairs.every(({ key }) => startsWith(key, prefix)))
     return pairs;
   let old = encode(sourceFolder(pairs, fileName, decode(prefix) ?? ''));
@@ -333,7 +337,13 @@ async function moveInto(prefix, pairs, fileName) {
         throw new Error('Not all keys of the file begin with this prefix.');
     },
   });
-  return isChosen ? pairs.map(pair => ({ ...pair, key: Uint8Array.from([...prefix, ...pair.key.subarray(old.length)]) })) : null;
+  if (!isChosen)
+    return null;
+  const records = pairs.filter(pair => pair.isRecord);
+  if (records.length > 0)
+    remarks.push(`This leaves out ${counted(records.length, 'record')} of the other folder's services, such as ${show(records[0].key)}.`);
+  return pairs.filter(pair => !pair.isRecord)
+    .map(pair => ({ ...pair, key: Uint8Array.from([...prefix, ...pair.key.subarray(old.length)]) }));
 }
 
 /**
