@@ -28,6 +28,7 @@ public sealed class ImportReaderTests
     [InlineData("""{"header":{},"count":5}""", "no \"key\"")]
     [InlineData("""[{"key":"a","value":"ODA4MA=="}]""", "could be text, or base64")]
     [InlineData("""{"key":"a","flags":0,"value":"8080","note":""}""", "could be text, or base64")]
+    [InlineData("""[{"key":"a","flags":0,"value":"ZGIx","ttl":60}]""", "could be text, or base64")]
     [InlineData("""{"key":"a","value":"b","keys":[]}""", "both a key and a list")]
     [InlineData("""{"key":"a","value":"b","ttl":9000000001}""", "not between")]
     [InlineData("7", "not a JSON object")]
