@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Lutra.Abstractions.Keys;
 using Lutra.Abstractions.Text;
 using Lutra.Cli.Output;
 
@@ -92,7 +93,7 @@ internal sealed class KeySelection(KeyForms forms, bool isRequired = false)
     {
         if (KeyOf(parsed) is not ([.., '/' or '*'] and var key))
             return;
-        var folder = ShellWord.Quote(key.TrimEnd('*'));
+        var folder = ShellWord.Quote(KeyFolder.Of(key.TrimEnd('*')));
         ErrorOutput.Note($"{ResultWriter.Text(key)} names one key. For the keys below it, use --prefix {folder}");
     }
 

@@ -111,7 +111,11 @@ internal sealed class RevertTally(bool isRevert)
         }
 
         if (records > 0)
-            yield return $"{Verb("Left", "leave")} {Plural.Of(records, "record")} of services alone. Only a missing record is restored.";
+        {
+            yield return $"{Verb("Left", "leave")} {Plural.Of(records, "record")} of services alone. Only a missing record is restored, "
+                + "so to take one back, delete it first.";
+        }
+
         if (machineRestored is { } restored)
             yield return $"{Verb("Took", "take")} back the state machine '{ResultWriter.Text(restored)}', dropping all later commands.";
         foreach (var machine in machinesLeftOut)
