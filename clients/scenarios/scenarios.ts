@@ -181,6 +181,17 @@ test('the locks of all clients and of lutra lock exclude each other, in order', 
   assert.equal((await cluster.call('GET', `/locks/${name}`)).holder, null);
 });
 
+test('a waiter that ends leaves the queue', () => each(async (language, prefix) => {
+  const name = `${prefix}lock`;
+  await using holder = await start(language);
+  await holder.call('lock', name, 300);
+  await using waiter = await start(language);
+  waiter.call('lock', name, 300).catch(() => {});
+  await queued(name, 1);
+  await waiter.end();
+  assert.deepEqual((await cluster.call('GET', `/locks/${name}`)).waiters, []);
+}));
+
 test('a holder learns of a loss before the next one begins', () => each(async (language, prefix) => {
   const name = `${prefix}job`;
   await using holder = await linked(language);

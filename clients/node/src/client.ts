@@ -47,6 +47,9 @@ interface Page {
 export class Client implements AsyncDisposable {
   readonly #transport: Transport;
   readonly #registrations = new Set<Registration>();
+  readonly #lockWaits = new Set<Promise<Lock>>();
+  // It aborts while the transport is still open, so that a waiter can leave the queue of its lock.
+  readonly #closing = new AbortController();
 
   constructor(options: Options = {}) {
     this.#transport = new Transport(configure(options));
@@ -151,12 +154,15 @@ export class Client implements AsyncDisposable {
   async lock(name: string, options: LockOptions = {}): Promise<Lock> {
     refuseUnknown(options, 'ttl', 'wait', 'value', 'signal');
     const { ttl = 30, wait = Infinity, value, signal } = options;
-    return acquire(this.#transport, name, checkTtl(ttl, 2), wait, value, this.#orClosed(signal));
+    const turn = acquire(this.#transport, name, checkTtl(ttl, 2), wait, value, this.#orClosed(signal));
+    this.#lockWaits.add(turn);
+    return turn.finally(() => this.#lockWaits.delete(turn));
   }
 
   /** Removes the registrations, and ends all else. A lock that is still held signals its loss, and expires. */
   async close(): Promise<void> {
-    await Promise.all([...this.#registrations].map(registration => registration.close()));
+    this.#closing.abort(new Closed());
+    await Promise.all([Promise.allSettled(this.#lockWaits), ...[...this.#registrations].map(registration => registration.close())]);
     await this.#transport.close();
   }
 
@@ -170,7 +176,7 @@ export class Client implements AsyncDisposable {
   }
 
   #orClosed(signal: AbortSignal | undefined): AbortSignal {
-    return signal ? AbortSignal.any([signal, this.#transport.closed]) : this.#transport.closed;
+    return AbortSignal.any(signal ? [signal, this.#closing.signal] : [this.#closing.signal]);
   }
 }
 

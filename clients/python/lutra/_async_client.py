@@ -7,7 +7,7 @@ from urllib.parse import urlencode
 
 from ._config import Config, Options
 from ._errors import Closed, Conflict, Refused
-from ._locks import AsyncLock, acquire
+from ._locks import AsyncLock, Locks
 from ._model import (
     Batch, Compare, Entry, Get, Json, Operation, TransactionResult,
     decode_entry, decode_transaction, encode_compare, encode_operation, encode_value,
@@ -27,6 +27,7 @@ class AsyncClient:
     def __init__(self, endpoints: str | Sequence[str] | None = None, **options: Unpack[Options]) -> None:
         self._transport = Transport(Config(endpoints, options))
         self._registrations: set[AsyncRegistration] = set()
+        self._locks = Locks(self._transport)
 
     async def get(self, key: str) -> Entry | None:
         """Returns None if the key does not exist."""
@@ -88,11 +89,12 @@ class AsyncClient:
                 async for batch in batches:
                     yield batch
 
-    async def settings(self, prefix: str, parse: Callable[[Json], T], *, typed: bool = False) -> AsyncView[T]:
+    async def settings(self, prefix: str, parse: Callable[[Json], T | Awaitable[T]], *, typed: bool = False) -> AsyncView[T]:
         """Follows a prefix as a document, and keeps the last version for which `parse` did not raise. The first must be good."""
 
         async def parse_here(document: Json) -> T:
-            return parse(document)
+            result = parse(document)
+            return await result if inspect.isawaitable(result) else result
 
         return await Settings(self._transport, prefix, parse_here, typed)._open()
 
@@ -107,7 +109,7 @@ class AsyncClient:
     @asynccontextmanager
     async def lock(self, name: str, *, ttl: int = 30, wait: float | None = None, value: str | None = None) -> AsyncGenerator[AsyncLock]:
         """Holds a lock during `async with`. Raises LockBusy after `wait` seconds. A loss cancels the block, and raises LockLost."""
-        claim = await acquire(self._transport, name, check_ttl(ttl, 2), wait, value)
+        claim = await self._locks.acquire(name, check_ttl(ttl, 2), wait, value)
         lock = AsyncLock(claim)
         scope = asyncio.timeout(None)
         try:
@@ -121,12 +123,14 @@ class AsyncClient:
             raise
         finally:
             claim.on_lost = None
-            await claim.release()
+            # A lost lock is left to expire, so that the holder learns of it at once and keeps its time to stop.
+            if not claim.loss:
+                await claim.release()
 
     async def aclose(self) -> None:
         """Removes the registrations, and ends all else. A lock that is still held signals its loss, and expires."""
         try:
-            await asyncio.gather(*[registration.aclose() for registration in self._registrations])
+            await asyncio.gather(self._locks.leave_queues(), *[registration.aclose() for registration in self._registrations])
         finally:
             await self._transport.close()
 

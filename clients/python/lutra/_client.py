@@ -10,7 +10,7 @@ from typing import Any, Generic, Self, TypeVar, Unpack
 from ._async_client import AsyncClient, check_ttl
 from ._config import Options
 from ._errors import Closed
-from ._locks import Lock, acquire
+from ._locks import Lock
 from ._loop import LoopThread
 from ._model import Batch, Compare, Entry, Json, Operation, TransactionResult
 from ._registration import AsyncRegistration
@@ -80,7 +80,7 @@ class Client:
     def settings(self, prefix: str, parse: Callable[[Json], T], *, typed: bool = False) -> "View[T]":
         """Follows a prefix as a document, and keeps the last version for which `parse` did not raise. The first must be good."""
         # In the loop's thread, a slow parser would delay the renewal of locks.
-        settings = Settings(self._client._transport, prefix, lambda document: asyncio.to_thread(parse, document), typed)
+        settings = Settings(self._client._transport, prefix, lambda document: asyncio.to_thread(_parse, parse, document), typed)
         return View(self, self._run(settings._open))
 
     def instances(self, prefix: str) -> "View[dict[str, str]]":
@@ -94,13 +94,13 @@ class Client:
     @contextmanager
     def lock(self, name: str, *, ttl: int = 30, wait: float | None = None, value: str | None = None) -> Generator[Lock]:
         """Holds a lock during `with`. Raises LockBusy after `wait` seconds, and at the end of the block LockLost if it was lost."""
-        claim = self._run(lambda: acquire(self._client._transport, name, check_ttl(ttl, 2), wait, value))
+        claim = self._run(lambda: self._client._locks.acquire(name, check_ttl(ttl, 2), wait, value))
         try:
             lock = Lock(claim)
             yield lock
             lock.check()
         finally:
-            if not claim.is_inherited:
+            if not claim.loss:
                 with suppress(Closed):
                     self._run(claim.release)
 
@@ -196,6 +196,13 @@ class Registration:
 
     def __exit__(self, *exception: object) -> None:
         self.close()
+
+
+def _parse(parse: Callable[[Json], T], document: Json) -> T:
+    try:
+        return parse(document)
+    except SystemExit as request:  # It would end the client's thread, and leave the program running.
+        raise ValueError(f"The parser has tried to exit: {request}") from request
 
 
 def _after_fork() -> None:

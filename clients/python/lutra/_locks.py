@@ -122,29 +122,56 @@ class Claim:
             self._lose("can no longer be watched", error)
 
 
-async def acquire(transport: Transport, name: str, ttl: int, wait: float | None, value: str | None) -> Claim:
-    """Waits for the lock, also through outages. A claim that is lost meanwhile joins the queue again."""
-    if not name:
-        raise ValueError("The name of a lock must not be empty.")
-    deadline = math.inf if wait is None else monotonic() + wait
-    outages = transport.reporter()
-    while True:
-        try:
-            asked_at = monotonic()
-            claim = Claim(transport, name, (await transport.write("POST", "/leases", {"ttl": ttl}))["lease"], ttl, asked_at)
+class Locks:
+    """Takes the locks of one client, and knows its claims that still wait."""
+
+    def __init__(self, transport: Transport) -> None:
+        self._transport = transport
+        self._waiting: set[Claim] = set()
+        self._is_closed = False
+
+    async def acquire(self, name: str, ttl: int, wait: float | None, value: str | None) -> Claim:
+        """Waits for the lock, also through outages. A claim that is lost meanwhile joins the queue again."""
+        if not name:
+            raise ValueError("The name of a lock must not be empty.")
+        deadline = math.inf if wait is None else monotonic() + wait
+        outages = self._transport.reporter()
+        while True:
             try:
-                await claim.hold(f"{socket.gethostname()}:{os.getpid()}" if value is None else value, deadline, outages)
-                return claim
-            except BaseException:
-                await claim.release()
-                raise
-        except (Unavailable, UnknownOutcome, LockLost, Refused) as error:
-            if isinstance(error, Refused) and error.code != "lease_not_found":
-                raise
-            outage = Unavailable(f"Cannot take the lock {name}. {error}")
-            if monotonic() >= deadline:
-                raise outage from error
-            outages.report(outage)
+                return await self._claim(name, ttl, f"{socket.gethostname()}:{os.getpid()}" if value is None else value, deadline, outages)
+            except (Unavailable, UnknownOutcome, LockLost, Refused) as error:
+                self._require_open()
+                if isinstance(error, Refused) and error.code != "lease_not_found":
+                    raise
+                outage = Unavailable(f"Cannot take the lock {name}. {error}")
+                if monotonic() >= deadline:
+                    raise outage from error
+                outages.report(outage)
+
+    async def leave_queues(self) -> None:
+        """A claim that stayed behind would block its lock until it expired."""
+        self._is_closed = True
+        await asyncio.gather(*[claim.release() for claim in self._waiting if not claim.is_inherited])
+
+    async def _claim(self, name: str, ttl: int, value: str, deadline: float, outages: Reporter) -> Claim:
+        asked_at = monotonic()
+        lease = (await self._transport.write("POST", "/leases", {"ttl": ttl}))["lease"]
+        self._require_open()
+        claim = Claim(self._transport, name, lease, ttl, asked_at)
+        self._waiting.add(claim)
+        try:
+            await claim.hold(value, deadline, outages)
+            self._require_open()
+            return claim
+        except BaseException:
+            await claim.release()
+            raise
+        finally:
+            self._waiting.discard(claim)
+
+    def _require_open(self) -> None:
+        if self._is_closed:
+            raise Closed("The client is closed.")
 
 
 class _Held:
