@@ -48,9 +48,9 @@ internal sealed class ChangeReview(ChangeSource source, FaultFinder? findYamlFau
     public static bool HasTwoSpellings(string name) => name.EndsWith("_proxy", StringComparison.OrdinalIgnoreCase);
 
     /// <param name="allowing">Says how the user allows kinds of mistakes, such as "add --allow plain-text".</param>
-    /// <param name="pruning">Says how the user of a document prunes.</param>
+    /// <param name="pruning">Says how the user prunes, if the change can.</param>
     /// <exception cref="LutraException">The change has a mistake that is not allowed.</exception>
-    public void Require(SettingsMistakes allowed, Func<SettingsMistakes, string> allowing, string pruning = "add --prune")
+    public void Require(SettingsMistakes allowed, Func<SettingsMistakes, string> allowing, string? pruning = null)
     {
         var refused = Found & ~allowed;
         if (refused == SettingsMistakes.None)
@@ -58,9 +58,8 @@ internal sealed class ChangeReview(ChangeSource source, FaultFinder? findYamlFau
         var lines = Mistakes.Where(mistake => refused.HasFlag(mistake.Kind)).Select(static mistake => mistake.Text);
 
         // Allowing both spellings would stop their readers.
-        var renaming = refused.HasFlag(SettingsMistakes.OtherSpelling)
-            ? $" To rename a setting, delete its old key first, or {pruning}, which deletes all settings that the file lacks."
-            : "";
+        var orPrune = pruning is null ? "" : $", or {pruning}, which deletes all settings that the file lacks";
+        var renaming = refused.HasFlag(SettingsMistakes.OtherSpelling) ? $" To rename a setting, delete its old key first{orPrune}." : "";
         var others = refused & ~SettingsMistakes.OtherSpelling;
         var intending = others == SettingsMistakes.None ? "" : $" If this is intended, {allowing(others)}";
         throw new LutraException(LutraError.InvalidArgument, string.Join('\n', lines.Append($"Nothing was written.{renaming}{intending}")));

@@ -67,7 +67,7 @@ internal sealed class ApplyCommand : ClientCommand
             client, given, document, parsed.GetValue(prune), YamlSyntax.FindFault, cancellationToken);
 
         // This comes before the preview, which could show a plain password.
-        plan.Review.Require(allowed, AllowOption.Advice);
+        plan.Review.Require(allowed, AllowOption.Advice, $"add {prune.Name}");
 
         // Standard output has only JSON, if that was asked for.
         var text = writer.IsJson ? Console.Error : Console.Out;
