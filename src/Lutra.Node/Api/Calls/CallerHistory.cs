@@ -121,7 +121,8 @@ internal sealed class CallerHistory(RequestPath path, ILutraClient store, Func<I
                 }
                 finally
                 {
-                    if (page?.Next is null)
+                    // A page that has failed is asked for again.
+                    if (page is { Next: null })
                         holds.Release(named);
                     else
                         holds.Keep(named, hold);
