@@ -208,8 +208,8 @@ public sealed class RolloutTests : IAsyncLifetime
     public async Task Unusable_settings_fail_without_a_restart_and_every_change_since_is_named()
     {
         await StartAsync(1);
-        var first = await SetAsync("a\0b");
-        Assert.Contains("NUL", await StatusAsync(1), StringComparison.Ordinal);
+        var first = await SetAsync(new string('x', 200_000));
+        Assert.Contains("128 KiB", await StatusAsync(1), StringComparison.Ordinal);
         Assert.Equal(["old"], site.Log);
         var second = await SetAsync("typo");
         Assert.Contains($"lutra undo {second} && lutra undo {first}\n", await StatusAsync(1), StringComparison.Ordinal);
