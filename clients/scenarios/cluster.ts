@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { generateKeyPairSync, randomUUID, sign } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -7,6 +7,7 @@ import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import type { Socket } from 'node:net';
 import { json } from 'node:stream/consumers';
+import { promisify } from 'node:util';
 import { Process, program, site, until } from './processes.ts';
 import { Proxy } from './proxy.ts';
 
@@ -101,12 +102,13 @@ export class Cluster {
   /** Clients still reach the node, but its peers do not. */
   cutOff(node: number): () => Promise<void> {
     this.#failed.add(node);
-    const isFromNode = new WeakMap<Socket, boolean>();
-    const ask = (caller: Socket) => execFileSync('ss', ['-tnpH', `sport = :${caller.remotePort} and dst ${this.host}`])
-      .includes(`pid=${this.#processes[node]!.child.pid},`);
+    const isFromNode = new WeakMap<Socket, Promise<boolean>>();
+    // On a busy machine this takes a second, during which the other nodes must still reach each other.
+    const ask = async (caller: Socket) => (await promisify(execFile)('ss', ['-tnpH', `sport = :${caller.remotePort} and dst ${this.host}`]))
+      .stdout.includes(`pid=${this.#processes[node]!.child.pid},`);
     this.#peerProxies.forEach((proxy, target) => {
-      proxy.swallows = caller => {
-        const isCut = target === node || (caller.remotePort !== undefined && isFromNode.getOrInsertComputed(caller, ask));
+      proxy.swallows = async caller => {
+        const isCut = target === node || (caller.remotePort !== undefined && await isFromNode.getOrInsertComputed(caller, ask));
         if (isCut) caller.destroy();
         return isCut;
       };

@@ -4,7 +4,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 /** Passes TCP connections on to one port. */
 export class Proxy implements Disposable {
   /** Whether bytes that would pass now are lost, with the rest of their connection, and without notice. */
-  swallows: (caller: Socket, isResponse: boolean) => boolean = () => false;
+  swallows: (caller: Socket, isResponse: boolean) => boolean | Promise<boolean> = () => false;
   port = 0;
   readonly #server = createServer();
   readonly #callers = new Set<Socket>();
@@ -27,10 +27,12 @@ export class Proxy implements Disposable {
     let isBroken = false;
     for (const [from, to] of [[caller, target], [target, caller]] as const) {
       from.setNoDelay().on('error', () => {});
-      from.on('data', bytes => {
-        isBroken ||= this.swallows(caller, from === target);
+      from.on('data', async bytes => {
+        from.pause();
+        if (!isBroken && await this.swallows(caller, from === target)) isBroken = true;
         if (!isBroken) to.write(bytes);
         else target.destroy();
+        from.resume();
       });
       from.on('close', () => {
         if (!isBroken || from === caller) to.end();
