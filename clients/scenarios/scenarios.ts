@@ -192,6 +192,12 @@ test('a waiter that ends leaves the queue', () => each(async (language, prefix) 
   assert.deepEqual((await cluster.call('GET', `/locks/${name}`)).waiters, []);
 }));
 
+test('a holder under asyncio that exits releases its lock', async () => {
+  await using holder = new Process([python, 'exits.py', 'app/exits/'], cluster.variables());
+  assert.equal(await holder.exited, 0, holder.output);
+  assert.deepEqual((await cluster.call('GET', '/keys?prefix=app/exits/')).keys, []);
+});
+
 test('a holder learns of a loss before the next one begins', () => each(async (language, prefix) => {
   const name = `${prefix}job`;
   await using holder = await linked(language);

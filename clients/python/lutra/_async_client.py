@@ -123,8 +123,7 @@ class AsyncClient:
             raise
         finally:
             claim.on_lost = None
-            # A lost lock is left to expire, so that the holder learns of it at once and keeps its time to stop.
-            if not claim.loss:
+            if claim.is_to_release:
                 await claim.release()
 
     async def aclose(self) -> None:

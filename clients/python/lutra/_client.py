@@ -100,7 +100,7 @@ class Client:
             yield lock
             lock.check()
         finally:
-            if not claim.loss:
+            if claim.is_to_release:
                 with suppress(Closed):
                     self._run(claim.release)
 

@@ -49,6 +49,11 @@ class Claim:
     def is_inherited(self) -> bool:
         return self._pid != os.getpid()
 
+    @property
+    def is_to_release(self) -> bool:
+        """A lock whose renewals have failed is left to expire, so that its holder learns of the loss at once and has time to stop."""
+        return not self.is_inherited and self._seconds_left() > 0
+
     async def hold(self, value: str, deadline: float, outages: Reporter) -> None:
         """Joins the queue, and waits until this claim is the first."""
         put = {"put": {"key": self.key, "lease": self._lease, **encode_value(value)}}
