@@ -75,6 +75,9 @@ public sealed class ReviewTests : IAsyncLifetime
         var (path, value) = RiskyChange.Parse(change.Written).Single();
         await OpenAsync(folder + path);
         await Console.Field("The value").UntilHoldsAsync(RiskyChange.Parse(change.Stored)[path]);
+
+        // Chromium tries to give replaced text its colour by an inline style, and logs that the content policy forbids it.
+        await Console.Field("The value").ClearAsync();
         await Console.Field("The value").FillAsync(value);
         await Console.ClickAsync("Save");
         await Expect(Dialog.Or(Console.Text("Saved."))).ToBeVisibleAsync();
