@@ -53,6 +53,8 @@ internal static class FormationCodec
             case JoinRefused refused:
                 writer.ShortText(TextLimit.Shorten(refused.Reason, JoinRefused.ReasonBytesMax));
                 break;
+            default:
+                throw new System.Diagnostics.UnreachableException($"No encoding for {message}");
         }
     }
 
