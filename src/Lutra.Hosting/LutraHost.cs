@@ -16,7 +16,7 @@ namespace Lutra.Hosting;
 internal sealed class LutraHost : IAsyncDisposable
 {
     private readonly Action<NodeEvent> log;
-    private readonly Follower? follower;
+    private readonly SourceFollower? follower;
     private readonly AuthBootstrap? bootstrap;
     private readonly CancellationTokenSource ending = new();
     private readonly Lazy<Task> stopping;
@@ -31,7 +31,7 @@ internal sealed class LutraHost : IAsyncDisposable
         var errors = HostRules.Errors(options);
         if (errors.Count > 0)
             throw new ArgumentException(string.Join(Environment.NewLine, errors), nameof(options));
-        follower = FollowSettings.From(options, errors) is { } source ? new Follower(source) : null;
+        follower = FollowSettings.From(options, errors) is { } source ? new SourceFollower(source) : null;
         Node = LutraNode.Create(options with { Follower = follower }, sink);
         log = Node.Lifecycle.Log;
         var reset = new PasswordReset(Node, log) is { IsRequested: true } requested ? requested : null;

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Lutra.Abstractions;
 using Lutra.Cli.Commands.Certificates;
 using Lutra.Cli.Commands.Serve;
-using Lutra.Cli.Settings;
+using Lutra.Cli.Options;
 using Lutra.Cli.Tests.BadInput;
 
 namespace Lutra.Cli.Tests;
@@ -43,8 +43,8 @@ public sealed class InitCommandTests : IDisposable
         await InitAsync(host, "db2", "--config-dir", folder, "--backup-to", "/mnt/a #b");
 
         List<string> errors = [];
-        var file = SettingsFile.Read(Path.Combine(folder, "lutra.conf"), ServeOptions.Names, errors);
-        var options = ServeOptions.From(new SettingSource(new Dictionary<string, string>(), _ => null, file, errors), errors);
+        var file = OptionFile.Read(Path.Combine(folder, "lutra.conf"), ServeOptions.Names, errors);
+        var options = ServeOptions.From(new OptionSource(new Dictionary<string, string>(), _ => null, file, errors), errors);
 
         Assert.Empty(errors);
         Assert.Equal((address, listen), (options.Node.Address, options.Api.Address));

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 using Lutra.Cli.Client;
 using Lutra.Cli.Commands.Serve;
 using Lutra.Cli.Input;
-using Lutra.Cli.Settings;
+using Lutra.Cli.Options;
 using Lutra.Cli.Tests.BadInput;
 using Lutra.Node.Backup.Tools;
 using Lutra.Server.Port;
@@ -104,8 +104,8 @@ public sealed partial class ManualExampleTests : IAsyncLifetime
     {
         var flags = Flag().Matches(line).ToDictionary(flag => flag.Groups[1].Value, flag => flag.Groups[2].Success ? flag.Groups[2].Value : "true");
         var errors = new List<string>();
-        var file = flags.Remove("config", out var path) ? SettingsFile.Read(path, ServeOptions.Names, errors) : null;
-        var options = ServeOptions.From(new SettingSource(flags, _ => null, file, errors), errors);
+        var file = flags.Remove("config", out var path) ? OptionFile.Read(path, ServeOptions.Names, errors) : null;
+        var options = ServeOptions.From(new OptionSource(flags, _ => null, file, errors), errors);
         Assert.True(errors.Count == 0, $"{line}: {string.Join(' ', errors)}");
         Assert.True(
             ListenAddress.Parse(options.Api.Address).IsLoopback || options.Tls.Server is not null || options.Api.InsecureListen, line);

@@ -1,6 +1,6 @@
 using System.Text;
 using Lutra.Cli.Commands.Serve;
-using Lutra.Cli.Settings;
+using Lutra.Cli.Options;
 using Lutra.Node.Model.Options;
 
 namespace Lutra.Cli.Tests;
@@ -122,7 +122,7 @@ public sealed class ServeOptionsTests
     {
         var path = Path.GetTempFileName();
         File.WriteAllBytes(path, Encoding.Latin1.GetBytes("id = 1\ndir = /m\u00fcll"));
-        Assert.Null(SettingsFile.Read(path, ServeOptions.Names, errors));
+        Assert.Null(OptionFile.Read(path, ServeOptions.Names, errors));
         File.Delete(path);
         Assert.StartsWith($"Cannot read {path} after line 1: it is not UTF-8", Assert.Single(errors), StringComparison.Ordinal);
     }
@@ -256,16 +256,16 @@ public sealed class ServeOptionsTests
         Assert.Equal(isAllowed, errors.Count == 0);
     }
 
-    private ServeOptions From(Dictionary<string, string> flags, Dictionary<string, string> environment, SettingsFile? file = null) =>
-        ServeOptions.From(new SettingSource(flags, environment.GetValueOrDefault, file, errors), errors);
+    private ServeOptions From(Dictionary<string, string> flags, Dictionary<string, string> environment, OptionFile? file = null) =>
+        ServeOptions.From(new OptionSource(flags, environment.GetValueOrDefault, file, errors), errors);
 
-    private SettingsFile FileOf(string text)
+    private OptionFile FileOf(string text)
     {
         var path = Path.GetTempFileName();
         try
         {
             File.WriteAllText(path, text);
-            return SettingsFile.Read(path, ServeOptions.Names, errors)!;
+            return OptionFile.Read(path, ServeOptions.Names, errors)!;
         }
         finally
         {

@@ -1,6 +1,6 @@
 using Lutra.Cli.Commands.Etcd;
 using Lutra.Cli.Commands.Serve;
-using Lutra.Cli.Settings;
+using Lutra.Cli.Options;
 using Lutra.Node.Model.Options;
 using Lutra.Server;
 
@@ -108,7 +108,7 @@ public sealed class OptionTableTests
     private static List<string> ErrorsOfServe(OptionInfo option, long value)
     {
         var errors = new List<string>();
-        ServeOptions.From(new SettingSource(new Dictionary<string, string> { [option.Key] = $"{value}" }, _ => null, null, errors), errors);
+        ServeOptions.From(new OptionSource(new Dictionary<string, string> { [option.Key] = $"{value}" }, _ => null, null, errors), errors);
         return errors;
     }
 

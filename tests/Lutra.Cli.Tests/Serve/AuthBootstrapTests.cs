@@ -1,6 +1,6 @@
 using System.Net;
 using Lutra.Cli.Commands.Serve;
-using Lutra.Cli.Settings;
+using Lutra.Cli.Options;
 using Lutra.Hosting;
 using Lutra.Server;
 
@@ -56,7 +56,7 @@ public sealed class AuthBootstrapTests : IAsyncLifetime
     public void An_unusable_password_is_refused(int length)
     {
         var errors = new List<string>();
-        ServeOptions.From(new SettingSource(new Dictionary<string, string> { ["initial-root-password"] = new('x', length) }, _ => null, null, errors), errors);
+        ServeOptions.From(new OptionSource(new Dictionary<string, string> { ["initial-root-password"] = new('x', length) }, _ => null, null, errors), errors);
         Assert.Equal($"--initial-root-password has {length} bytes, but must have from 1 to 72.", Assert.Single(errors));
     }
 

@@ -1,5 +1,5 @@
 using Lutra.Cli.Commands.Serve;
-using Lutra.Cli.Settings;
+using Lutra.Cli.Options;
 using Lutra.Node.Model.Options;
 using Lutra.Raft;
 
@@ -23,7 +23,7 @@ public sealed class DefaultHistoryTests : IDisposable
     public void The_defaults_are_the_limits_that_were_not_given(string option, string value, int hours, long megabytes)
     {
         List<string> errors = [];
-        var source = new SettingSource(new Dictionary<string, string> { [option] = value }, _ => null, null, errors);
+        var source = new OptionSource(new Dictionary<string, string> { [option] = value }, _ => null, null, errors);
         var node = ServeOptions.From(source, errors).Node;
         Assert.Empty(errors);
 

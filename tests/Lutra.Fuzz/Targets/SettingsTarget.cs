@@ -1,5 +1,5 @@
 using System.Text;
-using Lutra.Cli.Settings;
+using Lutra.Cli.Options;
 
 namespace Lutra.Fuzz.Targets;
 
@@ -23,7 +23,7 @@ internal sealed class SettingsTarget : FuzzTarget
         {
             File.WriteAllBytes(path, input);
             var errors = new List<string>();
-            var file = SettingsFile.Read(path, known, errors);
+            var file = OptionFile.Read(path, known, errors);
             Require(file is not null || errors.Count > 0, "a file that is not read, and no word why");
             foreach (var name in known.Keys)
                 file?.Find(name);

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Lutra.Cli.Memory;
+using Lutra.Cli.Options;
 using Lutra.Cli.Output;
-using Lutra.Cli.Settings;
 using Lutra.Node.Backup.Tools;
 using Lutra.Node.Model.Options;
 
@@ -29,7 +29,7 @@ internal sealed class BackupSession : IDisposable
     }
 
     public static string? KeyFileOfEnvironment =>
-        Environment.GetEnvironmentVariable(SettingSource.EnvironmentName(OptionTable.BackupKeyFile.Key));
+        Environment.GetEnvironmentVariable(OptionSource.EnvironmentName(OptionTable.BackupKeyFile.Key));
 
     public CancellationToken Interrupted => interrupted.Token;
 

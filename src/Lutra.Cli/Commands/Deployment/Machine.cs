@@ -2,7 +2,7 @@ using System.Net;
 using Lutra.Abstractions;
 using Lutra.Abstractions.Text;
 using Lutra.Cli.Commands.Serve;
-using Lutra.Cli.Settings;
+using Lutra.Cli.Options;
 using Lutra.Node.Model.Options;
 
 namespace Lutra.Cli.Commands.Deployment;
@@ -45,7 +45,7 @@ internal sealed record Machine(string Host, MachineSettings Settings, bool IsNew
     {
         var path = Path.Combine(folder, MachineSettings.FileName);
         List<string> errors = [];
-        var file = SettingsFile.Read(path, ServeOptions.Names, errors);
+        var file = OptionFile.Read(path, ServeOptions.Names, errors);
         if (errors.Count > 0)
             throw new IOException(errors[0]);
         if (file?.Find(OptionTable.Id.Key) is null || HostAndPort.TryParse(file.Find(OptionTable.Addr.Key)?.Text ?? "") is null)

@@ -1,5 +1,5 @@
 using Lutra.Cli.Commands.Serve;
-using Lutra.Cli.Settings;
+using Lutra.Cli.Options;
 using Lutra.Node.Model.Options;
 
 namespace Lutra.Cli.Commands.Deployment;
@@ -55,7 +55,7 @@ internal sealed record MachineSettings(string Text)
     }
 
     /// <summary>Null if the option is not set.</summary>
-    public string? this[OptionInfo option] => Lines.Where(line => Sets(line, option)).Select(SettingsFile.ValueIn).LastOrDefault();
+    public string? this[OptionInfo option] => Lines.Where(line => Sets(line, option)).Select(OptionFile.ValueIn).LastOrDefault();
 
     /// <summary>Where the machine keeps its files.</summary>
     public string Folder => this[OptionTable.PeerCertFile]?.Split($"/{Credentials}/") is [var folder, _] ? folder : DefaultFolder;
@@ -88,5 +88,5 @@ internal sealed record MachineSettings(string Text)
         return new(string.Join('\n', lines) + "\n");
     }
 
-    private static bool Sets(string line, OptionInfo option) => SettingsFile.OptionIn(line, ServeOptions.Names) == option.Key;
+    private static bool Sets(string line, OptionInfo option) => OptionFile.OptionIn(line, ServeOptions.Names) == option.Key;
 }

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Lutra.Cli.Commands.Shell;
+using Lutra.Cli.Options;
 using Lutra.Cli.Output;
-using Lutra.Cli.Settings;
 using Lutra.Node.Model.Options;
 
 namespace Lutra.Cli.Commands.Dev;
@@ -57,7 +57,7 @@ internal static class DevCommand
     private static string[] AllowedHostsOf(string? given, List<string> errors)
     {
         Dictionary<string, string> flags = given is null ? [] : new() { [OptionTable.AllowedHosts.Key] = given };
-        var values = new SettingSource(flags, Environment.GetEnvironmentVariable, null, errors).Read(OptionTable.AllowedHosts);
+        var values = new OptionSource(flags, Environment.GetEnvironmentVariable, null, errors).Read(OptionTable.AllowedHosts);
         string[] hosts = [.. values.Get(OptionTable.AllowedHosts)];
         if (values.OriginOf(OptionTable.AllowedHosts) is { } origin)
             errors.AddRange(AllowedHostList.Errors(hosts, origin));

@@ -1,5 +1,5 @@
 using Lutra.Cli.Commands.Serve;
-using Lutra.Cli.Settings;
+using Lutra.Cli.Options;
 using Lutra.Hosting;
 using Lutra.Node.Model;
 using Lutra.Node.Model.Options;

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Lutra.Cli.Commands.Serve;
 using Lutra.Cli.Commands.Snapshots;
+using Lutra.Cli.Options;
 using Lutra.Cli.Output;
-using Lutra.Cli.Settings;
 using Lutra.Hosting;
 using Lutra.Node.Api.Host;
 using Lutra.Node.Backup.Tools;
@@ -87,7 +87,7 @@ internal static class EtcdCommand
         string? EmptyOriginOf(OptionInfo option) => !option.ExtendsEtcd ? null
             : flags.GetValueOrDefault(option.Etcd) is { Text: "" } flag ? flag.Origin
             : Array.Find(
-                [SettingSource.EnvironmentName(option.Key), EtcdArguments.VariableOf(option.Etcd)],
+                [OptionSource.EnvironmentName(option.Key), EtcdArguments.VariableOf(option.Etcd)],
                 variable => environment.GetValueOrDefault(variable) is "");
     }
 
@@ -144,7 +144,7 @@ internal static class EtcdCommand
     {
         foreach (var option in OptionTable.All)
         {
-            var variable = SettingSource.EnvironmentName(option.Key);
+            var variable = OptionSource.EnvironmentName(option.Key);
             if (environment.GetValueOrDefault(variable) is not { Length: > 0 } value)
                 continue;
             if (option.ExtendsEtcd)

@@ -1,6 +1,6 @@
 using Lutra.Abstractions.Text;
 using Lutra.Cli.Documents;
-using Lutra.Cli.Settings;
+using Lutra.Cli.Options;
 using Lutra.Node.Model.Options;
 using YamlDotNet.Core;
 

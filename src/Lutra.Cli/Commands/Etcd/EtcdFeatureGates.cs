@@ -1,4 +1,4 @@
-using Lutra.Cli.Settings;
+using Lutra.Cli.Options;
 
 namespace Lutra.Cli.Commands.Etcd;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Lutra.Cli.Settings;
+using Lutra.Cli.Options;
 using Lutra.Node.Model.Options;
 using Lutra.Server.Options;
 

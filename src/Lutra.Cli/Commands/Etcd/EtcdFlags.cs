@@ -1,4 +1,4 @@
-using Lutra.Cli.Settings;
+using Lutra.Cli.Options;
 using Lutra.Node.Model.Options;
 using static Lutra.Cli.Commands.Etcd.EtcdFlag;
 using static Lutra.Cli.Commands.Etcd.EtcdValue;

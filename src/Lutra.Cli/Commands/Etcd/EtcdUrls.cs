@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Lutra.Abstractions;
-using Lutra.Cli.Settings;
+using Lutra.Cli.Options;
 using Lutra.Client;
 using Lutra.Node.Model;
 

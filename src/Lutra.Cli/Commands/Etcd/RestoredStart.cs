@@ -1,4 +1,4 @@
-using Lutra.Cli.Settings;
+using Lutra.Cli.Options;
 using Lutra.Node.Model;
 using Lutra.Node.Model.Options;
 using Lutra.Storage.Files;

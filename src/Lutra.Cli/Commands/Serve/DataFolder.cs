@@ -1,4 +1,4 @@
-using Lutra.Cli.Settings;
+using Lutra.Cli.Options;
 using Lutra.Hosting;
 using Lutra.Node.Api.Host;
 using Lutra.Node.Backup.Tools;
@@ -37,7 +37,7 @@ internal static class DataFolder
     /// flag or a variable shows that the move is intended. One in the file does not, because the Debian package's own file has one.
     /// </summary>
     /// <param name="given">The options as the user has set them. Those of <paramref name="node"/> always have an address.</param>
-    public static string? FindAccidentalMove(OptionValues given, SettingsFile? file, LutraNodeOptions node, string label)
+    public static string? FindAccidentalMove(OptionValues given, OptionFile? file, LutraNodeOptions node, string label)
     {
         OptionInfo[] intended = [OptionTable.Id, OptionTable.Port, OptionTable.PeerAddr, OptionTable.RaftAddr];
         var line = file?.Find(OptionTable.Addr.Key)?.Origin;

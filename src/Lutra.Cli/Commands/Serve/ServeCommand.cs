@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Lutra.Cli.Commands.Shell;
+using Lutra.Cli.Options;
 using Lutra.Cli.Output;
-using Lutra.Cli.Settings;
 using Lutra.Hosting;
 using Lutra.Node.Api.Host;
 using Lutra.Node.Model.Options;
@@ -31,7 +31,7 @@ internal static class ServeCommand
         {
             var errors = new List<string>();
             var given = options.Where(each => parsed.GetResult(each.Value) is { Implicit: false }).ToDictionary(each => each.Key, each => parsed.GetValue(each.Value) ?? "");
-            var file = parsed.GetValue(config) is { } path ? SettingsFile.Read(path, ServeOptions.Names, errors) : null;
+            var file = parsed.GetValue(config) is { } path ? OptionFile.Read(path, ServeOptions.Names, errors) : null;
             var serve = Resolve(given, file, errors);
             if (errors.Count == 0)
             {
@@ -47,9 +47,9 @@ internal static class ServeCommand
     }
 
     /// <summary>Without an id, continues with the only node in the folder.</summary>
-    private static ServeOptions Resolve(Dictionary<string, string> given, SettingsFile? file, List<string> errors)
+    private static ServeOptions Resolve(Dictionary<string, string> given, OptionFile? file, List<string> errors)
     {
-        var source = new SettingSource(given, Environment.GetEnvironmentVariable, file, errors);
+        var source = new OptionSource(given, Environment.GetEnvironmentVariable, file, errors);
         var options = ServeOptions.From(source, errors);
         var node = options.Node;
         if (errors.Count > 0)
@@ -60,7 +60,7 @@ internal static class ServeCommand
         if (stored is not null)
         {
             given[OptionTable.Id.Key] = stored.Label;
-            return ServeOptions.From(new SettingSource(given, Environment.GetEnvironmentVariable, file, errors), errors) with
+            return ServeOptions.From(new OptionSource(given, Environment.GetEnvironmentVariable, file, errors), errors) with
             {
                 Notes = [$"Starting the existing node {stored.Label} in {node.Directory}. To start a different node in this directory, add --id."],
             };

@@ -1,6 +1,6 @@
 using Lutra.Abstractions;
 using Lutra.Cli.Commands.Shell;
-using Lutra.Cli.Settings;
+using Lutra.Cli.Options;
 using Lutra.Hosting;
 using Lutra.Node.Model.Options;
 using Lutra.Server;
@@ -28,7 +28,7 @@ internal sealed record ServeOptions(LutraNodeOptions Node, LutraServerOptions Ap
         .SelectMany(option => option.Aliases.Prepend(option.Key).Select(name => (Name: name.TrimStart('-'), option.Key)))
         .DistinctBy(each => each.Name).ToDictionary(each => each.Name, each => each.Key, StringComparer.Ordinal);
 
-    public static ServeOptions From(SettingSource source, List<string> errors)
+    public static ServeOptions From(OptionSource source, List<string> errors)
     {
         var values = source.Read(OptionTable.All);
         SecretSetting.RefuseEmpty(values, source.FindEmpty, errors);

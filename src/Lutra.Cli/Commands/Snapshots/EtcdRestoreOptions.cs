@@ -1,6 +1,6 @@
 using System.CommandLine;
+using Lutra.Cli.Options;
 using Lutra.Cli.Output;
-using Lutra.Cli.Settings;
 using Lutra.Node.Backup.Restore;
 using Lutra.Node.Model;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Lutra.Cli.Options;
 using Lutra.Cli.Output;
-using Lutra.Cli.Settings;
 using Lutra.Node.Backup.Restore;
 using Lutra.Node.Model.Options;
 using Lutra.Node.Restore;

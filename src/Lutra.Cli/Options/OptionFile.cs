@@ -1,10 +1,10 @@
 using Lutra.Abstractions.Text;
 using Lutra.Cli.Input;
 
-namespace Lutra.Cli.Settings;
+namespace Lutra.Cli.Options;
 
 /// <summary>A file with lines <c>option = value</c>. Values may be quoted, and # starts a comment.</summary>
-internal sealed class SettingsFile
+internal sealed class OptionFile
 {
     private const long BytesMax = 1024 * 1024;
 
@@ -15,13 +15,13 @@ internal sealed class SettingsFile
     private readonly Dictionary<string, string> emptyLines = new(StringComparer.Ordinal);
     private readonly string path;
 
-    private SettingsFile(string path) => this.path = path;
+    private OptionFile(string path) => this.path = path;
 
     /// <param name="path">A dash stands for standard input.</param>
     /// <param name="names">All valid names, each with the option that it stands for.</param>
-    public static SettingsFile? Read(string path, IReadOnlyDictionary<string, string> names, List<string> errors)
+    public static OptionFile? Read(string path, IReadOnlyDictionary<string, string> names, List<string> errors)
     {
-        var file = new SettingsFile(path);
+        var file = new OptionFile(path);
         var before = errors.Count;
         try
         {

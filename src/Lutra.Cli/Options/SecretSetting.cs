@@ -1,7 +1,7 @@
 using Lutra.Abstractions.Text;
 using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Settings;
+namespace Lutra.Cli.Options;
 
 /// <summary>A secret that is given directly, or in a file that another option names.</summary>
 internal static class SecretSetting

@@ -3,7 +3,7 @@ using Lutra.Hosting.Etcd;
 using Lutra.Node.Model;
 using Lutra.Storage.Files;
 
-namespace Lutra.Cli.Settings;
+namespace Lutra.Cli.Options;
 
 /// <summary>
 /// The <c>--initial-cluster</c> of a restore, which is kept in the node's directory. As in etcd, it decides about the members of the new

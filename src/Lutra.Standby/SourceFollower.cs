@@ -12,7 +12,7 @@ namespace Lutra.Standby;
 /// Implements <c>--follow</c> in one node. Every node probes the source, and the leader runs a <see cref="FollowSession"/>. See
 /// <c>docs/design/decisions/following.md</c>.
 /// </summary>
-internal sealed class Follower : IFollower, IDisposable
+internal sealed class SourceFollower : IFollower, IDisposable
 {
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan SlowInterval = TimeSpan.FromSeconds(1);
@@ -28,7 +28,7 @@ internal sealed class Follower : IFollower, IDisposable
     private volatile LutraNode? running;
     private string? exposure;
 
-    public Follower(FollowSettings settings)
+    public SourceFollower(FollowSettings settings)
     {
         (this.settings, Source) = (settings, settings.Source);
         source = new SourceCluster(settings, () => running is { } node ? StateOf(node) : null);

@@ -1,6 +1,6 @@
 using Lutra.Node.Model.Options;
 
-namespace Lutra.Cli.Settings;
+namespace Lutra.Cli.Options;
 
 /// <summary>The text of an option.</summary>
 /// <param name="Origin">Where it was set, such as "--addr", "LUTRA_ADDR" or "lutra.conf line 3".</param>
@@ -10,8 +10,8 @@ internal sealed record Setting(string Text, string Origin);
 /// Finds the value of an option on the command line, then in the environment (<c>LUTRA_PEER_ADDR</c> for <c>--peer-addr</c>), then in the
 /// settings file.
 /// </summary>
-internal sealed class SettingSource(
-    IReadOnlyDictionary<string, string> flags, Func<string, string?> environment, SettingsFile? file, List<string> errors)
+internal sealed class OptionSource(
+    IReadOnlyDictionary<string, string> flags, Func<string, string?> environment, OptionFile? file, List<string> errors)
 {
     /// <summary>Parses those of the options that are set. An invalid one adds an error and keeps its default.</summary>
     public OptionValues Read(params IEnumerable<OptionInfo> options)
