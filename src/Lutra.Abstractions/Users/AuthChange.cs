@@ -4,7 +4,7 @@ namespace Lutra;
 /// A change of users, roles or permissions. Users have roles, and roles have permissions. The role <c>root</c> permits everything,
 /// including these changes.
 /// </summary>
-public abstract record AuthChange;
+public closed record AuthChange;
 
 /// <summary>Enables authentication. Needs a user <c>root</c> with the role <c>root</c>.</summary>
 public sealed record EnableAuth : AuthChange;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics;
 using Google.Protobuf;
 using V3 = Lutra.Protocol.Etcd;
 
@@ -33,7 +34,7 @@ internal sealed class GrpcUsers(EtcdConnection server) : ILutraUsers
             "RoleRevokePermission",
             new V3.AuthRoleRevokePermissionRequest { Role = revoke.Role, Key = ByteString.CopyFrom(revoke.Range.From.Span), RangeEnd = EndOf(revoke.Range) },
             V3.AuthRoleRevokePermissionResponse.Parser, static reply => reply.Header, cancellationToken),
-        _ => throw new LutraException(LutraError.InvalidArgument, $"Unsupported user or role change: {change}."),
+        AddUserWithHash => throw new UnreachableException("Only a node adds a user with a hash."),
     };
 
     public ValueTask<AuthStatus> StatusAsync(CancellationToken cancellationToken = default) => server.ReadAsync(

@@ -25,7 +25,8 @@ internal sealed class RestUsers(RestEndpoint endpoint) : ILutraUsers
             DeleteRole delete => DoAsync(HttpMethod.Delete, Role(delete.Name)),
             GrantPermission grant => SayAsync(HttpMethod.Post, Role(grant.Role) + "/permissions", Of(grant.Permission), LutraJson.Lenient.PermissionBody),
             RevokePermission revoke => DoAsync(HttpMethod.Delete, TargetOf(revoke)),
-            _ => throw new LutraException(LutraError.InvalidArgument, $"The REST API does not support this user or role change: {change}."),
+            SetPasswordHash or AddUserWithHash =>
+                throw new LutraException(LutraError.InvalidArgument, $"The REST API does not support this user or role change: {change}."),
         };
 
         ValueTask<AuthChangeResult> DoAsync(HttpMethod method, string target) =>

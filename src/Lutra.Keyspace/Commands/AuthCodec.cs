@@ -32,55 +32,38 @@ internal static class AuthCodec
 
     public static void Write(ByteWriter target, AuthCommand command)
     {
+        var (change, name) = HeaderOf(command);
+        target.Byte((byte)change);
+        if (name is not null)
+            target.Bytes(AuthRecords.ToBytes(name));
         switch (command)
         {
-            case EnableAuthCommand:
-                target.Byte((byte)Change.Enable);
-                break;
-            case DisableAuthCommand:
-                target.Byte((byte)Change.Disable);
+            case EnableAuthCommand or DisableAuthCommand or DeleteUserCommand or AddRoleCommand or DeleteRoleCommand:
                 break;
             case AddUserCommand add:
-                Begin(target, Change.AddUser, add.Name);
                 target.Bytes(Encoding.ASCII.GetBytes(add.PasswordHash));
                 target.Byte(add.NoPassword ? (byte)1 : (byte)0);
                 break;
-            case DeleteUserCommand delete:
-                Begin(target, Change.DeleteUser, delete.Name);
-                break;
             case SetPasswordCommand set:
-                Begin(target, Change.SetPassword, set.Name);
                 target.Bytes(Encoding.ASCII.GetBytes(set.PasswordHash));
                 break;
             case GrantRoleCommand grant:
-                Begin(target, Change.GrantRole, grant.User);
                 target.Bytes(AuthRecords.ToBytes(grant.Role));
                 break;
             case RevokeRoleCommand revoke:
-                Begin(target, Change.RevokeRole, revoke.User);
                 target.Bytes(AuthRecords.ToBytes(revoke.Role));
                 break;
-            case AddRoleCommand add:
-                Begin(target, Change.AddRole, add.Name);
-                break;
-            case DeleteRoleCommand delete:
-                Begin(target, Change.DeleteRole, delete.Name);
-                break;
             case GrantPermissionCommand grant:
-                Begin(target, Change.GrantPermission, grant.Role);
                 AuthRecords.WritePermission(target, grant.Permission);
                 break;
             case RevokePermissionCommand revoke:
-                Begin(target, Change.RevokePermission, revoke.Role);
                 AuthRecords.WriteRange(target, revoke.Range);
                 break;
             case GrantTokenCommand grant:
-                Begin(target, grant.IsHashed ? Change.GrantHashedToken : Change.GrantToken, grant.User);
                 target.Bytes(Encoding.ASCII.GetBytes(grant.RandomPart));
                 target.Varint(grant.AuthRevision);
                 break;
             case ReplaceAccountsCommand replace:
-                target.Byte((byte)(replace.Quotas.IsEmpty ? Change.ReplaceAccounts : Change.ReplaceAccountsAndQuotas));
                 target.Varint(replace.AuthRevision);
                 WriteAccounts(target, replace.Users, AuthRecords.Write);
                 WriteAccounts(target, replace.Roles, AuthRecords.Write);
@@ -167,11 +150,22 @@ internal static class AuthCodec
         source.Varint(), ReadAccounts(ref source, int.MaxValue, AuthRecords.ReadUser),
         ReadAccounts(ref source, int.MaxValue, AuthRecords.ReadRole), ReadAccounts(ref source, int.MaxValue, IssuerRecord.Read));
 
-    private static void Begin(ByteWriter target, Change change, string name)
+    private static (Change Change, string? Name) HeaderOf(AuthCommand command) => command switch
     {
-        target.Byte((byte)change);
-        target.Bytes(AuthRecords.ToBytes(name));
-    }
+        EnableAuthCommand => (Change.Enable, null),
+        DisableAuthCommand => (Change.Disable, null),
+        AddUserCommand add => (Change.AddUser, add.Name),
+        DeleteUserCommand delete => (Change.DeleteUser, delete.Name),
+        SetPasswordCommand set => (Change.SetPassword, set.Name),
+        GrantRoleCommand grant => (Change.GrantRole, grant.User),
+        RevokeRoleCommand revoke => (Change.RevokeRole, revoke.User),
+        AddRoleCommand add => (Change.AddRole, add.Name),
+        DeleteRoleCommand delete => (Change.DeleteRole, delete.Name),
+        GrantPermissionCommand grant => (Change.GrantPermission, grant.Role),
+        RevokePermissionCommand revoke => (Change.RevokePermission, revoke.Role),
+        GrantTokenCommand grant => (grant.IsHashed ? Change.GrantHashedToken : Change.GrantToken, grant.User),
+        ReplaceAccountsCommand replace => (replace.Quotas.IsEmpty ? Change.ReplaceAccounts : Change.ReplaceAccountsAndQuotas, null),
+    };
 
     private static string Text(ref ByteReader source) => AuthRecords.ReadText(source.Bytes().Span);
 

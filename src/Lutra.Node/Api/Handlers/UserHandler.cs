@@ -158,6 +158,5 @@ internal sealed class UserHandler(NodeLoop loop, LutraNodeOptions options, Write
         DeleteRole delete => new DeleteRoleCommand(delete.Name),
         GrantPermission grant => new GrantPermissionCommand(grant.Role, grant.Permission),
         RevokePermission revoke => new RevokePermissionCommand(revoke.Role, revoke.Range),
-        _ => throw new LutraException(LutraError.InvalidArgument, $"Unsupported user or role change: {change}."),
     };
 }
