@@ -16,7 +16,7 @@ namespace Lutra.Client;
 /// retried at the others until <see cref="LutraClientOptions.Timeout"/>. A write that was sent but not answered is retried only with an
 /// idempotency key; else it fails with <see cref="LutraError.OutcomeUnknown"/>. A cancelled write may or may not be done.
 /// </summary>
-public sealed class LutraClient : ILutraClient, IRemoteClient, IMeasuredStore, IDisposable
+public sealed class LutraClient : ILutraClient, IRemoteClient, IQuotaSource, IDisposable
 {
     private const int GeneratedKeyBytes = 16;
 
@@ -82,8 +82,8 @@ public sealed class LutraClient : ILutraClient, IRemoteClient, IMeasuredStore, I
 
     string? IRemoteClient.Fault => options.Credentials?.Tokens?.Fault ?? health.Causes;
 
-    ValueTask<PrefixSpace> IMeasuredStore.MeasureAsync(string prefix, CancellationToken cancellationToken) =>
-        CallRestAsync(CallSafety.Read, (server, stop) => RestUsage.MeasureAsync(server, prefix, stop), cancellationToken);
+    ValueTask<KnownQuota?> IQuotaSource.QuotaOfAsync(string key, CancellationToken cancellationToken) =>
+        CallRestAsync(CallSafety.Read, (server, stop) => RestUsage.QuotaOfAsync(server, key, stop), cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<PutResult> PutAsync(PutOperation put, WriteOptions options = default, CancellationToken cancellationToken = default)

@@ -7,23 +7,14 @@ namespace Lutra.Client.Rest;
 /// <summary>The part of <c>GET /usage</c> that caches need.</summary>
 internal static partial class RestUsage
 {
-    public static ValueTask<PrefixSpace> MeasureAsync(RestEndpoint server, string prefix, CancellationToken cancellationToken)
-    {
-        var target = $"{OperatorPaths.Usage}?limit=1&prefix={Uri.EscapeDataString(prefix)}";
-        return server.AskAsync(target, UsageJson.Default.Reply, SpaceOf, cancellationToken);
+    public static ValueTask<KnownQuota?> QuotaOfAsync(RestEndpoint server, string key, CancellationToken cancellationToken) =>
+        server.AskAsync(
+            $"{OperatorPaths.Usage}?limit=1&prefix={Uri.EscapeDataString(key)}",
+            UsageJson.Default.Reply,
+            reply => Array.Find(reply.Quotas, quota => key.StartsWith(quota.Prefix, StringComparison.Ordinal)),
+            cancellationToken);
 
-        PrefixSpace SpaceOf(Reply reply)
-        {
-            var quota = Array.Find(reply.Quotas, each => prefix.StartsWith(each.Prefix, StringComparison.Ordinal));
-            return new(reply.Total.LiveBytes, quota?.Prefix, quota?.Bytes ?? 0);
-        }
-    }
-
-    private sealed record Reply(Total Total, Quota[] Quotas);
-
-    private sealed record Total(long LiveBytes);
-
-    private sealed record Quota(string Prefix, long Bytes);
+    private sealed record Reply(KnownQuota[] Quotas);
 
     [JsonSourceGenerationOptions(
         PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,

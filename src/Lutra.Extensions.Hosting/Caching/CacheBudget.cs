@@ -23,17 +23,28 @@ internal sealed class CacheBudget
     private readonly TimeSpan timeout;
     private readonly ILogger logger;
     private readonly CacheLedger ledger;
-    private readonly QuotaRoom room;
     private readonly Throttled reclaiming;
     private readonly Throttled measuring;
     private readonly Throttled settling;
-    private Task reserving = Task.CompletedTask;
+
+    // The store's quota or disk, and the quota of a prefix that the cache shares with other keys. 0 if unknown.
     private long capacityBytes;
+    private long sharedQuotaBytes;
+
+    // Under the gate: what this replica has reserved and not yet written. Only announcements make it negative.
     private long balanceBytes;
-    private long portionBytes = FirstPortionBytes;
+
+    // Written under the gate: the tick counts until which no reservation is tried, and no write.
     private long refusedUntil;
-    private bool isUsedUp;
+    private long quotaFullUntil;
+
+    // Under the gate: whether the last announcement was refused, so that a series of refusals is logged once.
     private bool isOverdrawn;
+
+    // At most one reservation runs. Only it uses the size of the next portion, and whether the last one fell short.
+    private Task reserving = Task.CompletedTask;
+    private long portionBytes = FirstPortionBytes;
+    private bool isUsedUp;
 
     /// <param name="limit">Gets a safe share of the store's capacity, or null if that is unknown.</param>
     /// <param name="timeout">The timeout of the writes that wait for a reservation.</param>
@@ -41,15 +52,16 @@ internal sealed class CacheBudget
     {
         (this.store, prefix, this.limit, this.timeout, this.logger) = (store, keys.Prefix, limit, timeout, logger);
         ledger = new CacheLedger(store, keys);
-        room = new QuotaRoom(store, keys.Prefix, timeout / 4, TimeProvider.System);
         reclaiming = new Throttled(ledger.ReclaimAsync);
-        measuring = new Throttled(MeasureCapacityAsync);
+        measuring = new Throttled(() => Task.WhenAll(MeasureCapacityAsync(), MeasureQuotaAsync()));
         settling = new Throttled(() => TrySpendAsync(1, CancellationToken.None).AsTask());
     }
 
-    public long LimitBytes => limit(new[] { ShareBytes, room.Quota?.QuotaBytes / SharesOfQuota }.Min());
+    public long LimitBytes => limit(new[] { ShareBytes, QuotaShareBytes }.Min());
 
     private long? ShareBytes => Volatile.Read(ref capacityBytes) is > 0 and var capacity ? capacity / SharesOfCapacity : null;
+
+    private long? QuotaShareBytes => Volatile.Read(ref sharedQuotaBytes) is > 0 and var quota ? quota / SharesOfQuota : null;
 
     /// <summary>Returns the last known size, and has it updated.</summary>
     public long Observe()
@@ -81,24 +93,24 @@ internal sealed class CacheBudget
         }
     }
 
-    /// <returns>Null if the budget or the quota has no room for the write.</returns>
+    /// <returns>Null if the budget has no room for the write, or the quota has just refused one.</returns>
     public async ValueTask<TransactionResult?> TryWriteAsync(
         long bytes, Func<ValueTask<TransactionResult>> write, CancellationToken cancellationToken)
     {
-        using var claim = await TakeRoomAsync(bytes, cancellationToken).ConfigureAwait(false);
-        var isAdmitted = claim is not null && await TrySpendAsync(bytes, cancellationToken).ConfigureAwait(false);
-        return isAdmitted ? await write().ConfigureAwait(false) : null;
-    }
-
-    private async ValueTask<QuotaRoom.Claim?> TakeRoomAsync(long bytes, CancellationToken cancellationToken)
-    {
+        if (Environment.TickCount64 < Volatile.Read(ref quotaFullUntil))
+            return null;
+        if (!await TrySpendAsync(bytes, cancellationToken).ConfigureAwait(false))
+            return null;
         try
         {
-            return await room.TakeAsync(bytes, cancellationToken).ConfigureAwait(false);
+            return await write().ConfigureAwait(false);
         }
-        catch (LutraException slow) when (slow.Error == LutraError.Overloaded)
+        catch (LutraException full) when (full.Error == LutraError.QuotaExceeded)
         {
-            return null; // A burst of writes is no outage.
+            // The leader takes a while to refuse a put, which requests should not wait for.
+            lock (gate)
+                (balanceBytes, quotaFullUntil) = (balanceBytes + bytes, Environment.TickCount64 + RetryMillis);
+            throw;
         }
     }
 
@@ -131,6 +143,13 @@ internal sealed class CacheBudget
     {
         var bytes = store is IEmbeddedStore node ? node.CapacityBytes : (await store.StatusAsync().ConfigureAwait(false)).QuotaBytes;
         Volatile.Write(ref capacityBytes, bytes ?? 0);
+    }
+
+    // No key has this name, so the call costs little.
+    private async Task MeasureQuotaAsync()
+    {
+        var quota = store is IQuotaSource source ? await source.QuotaOfAsync($"{prefix}probe", default).ConfigureAwait(false) : null;
+        Volatile.Write(ref sharedQuotaBytes, quota?.Prefix.Length < prefix.Length ? quota.Bytes : 0);
     }
 
     private async Task ReserveAsync(long wantedBytes, long balance)

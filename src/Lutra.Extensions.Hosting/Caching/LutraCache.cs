@@ -21,7 +21,6 @@ internal sealed class LutraCache(ILutraClient store, string prefix, Consistency 
     private static readonly TimeSpan LifetimeMax = TimeSpan.FromDays(100 * 365);
 
     private readonly ReadOptions read = new(consistency);
-    private readonly QuotaRoom room = new(store, prefix, timeout: TimeSpan.FromSeconds(10), TimeProvider.System);
     private readonly SharedLeases leases = new(store, time);
     private readonly PutBatches batches = new(store, time);
 
@@ -151,15 +150,6 @@ internal sealed class LutraCache(ILutraClient store, string prefix, Consistency 
             WindowMillis = (long)Math.Ceiling(window?.TotalMilliseconds ?? 0),
         };
         var put = new PutOperation(Encoding.UTF8.GetBytes(NameOf(key)), entry.ToBytes());
-        using var claim = await room.TakeAsync(CacheLedger.CostOf(put.Key, put.Value.Length), cancellationToken).ConfigureAwait(false);
-        if (claim is null)
-        {
-            throw new LutraException(
-                LutraError.QuotaExceeded,
-                $"The cache '{prefix}' leaves the last quarter of the quota of '{room.Quota?.QuotaPrefix}' to locks, jobs and other keys. "
-                + "Nothing was changed. Raise the quota, or let entries expire sooner.");
-        }
-
         if (sliding is { } idle)
             await store.PutExpiringAsync(put, idle, cancellationToken: cancellationToken).ConfigureAwait(false);
         else if (left is { } life)

@@ -22,7 +22,7 @@ namespace Lutra;
 /// <remarks>
 /// While the node starts, calls wait for it for up to <see cref="LutraNodeOptions.RequestTimeout"/>, and watches until they are cancelled.
 /// </remarks>
-public sealed class LutraNode : ILutraClient, IEmbeddedStore, IMeasuredStore, IDisposable
+public sealed class LutraNode : ILutraClient, IEmbeddedStore, IQuotaSource, IDisposable
 {
     // The embedding program, and remote clients without credentials.
     private readonly CallerNode inside;
@@ -333,11 +333,10 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IMeasuredStore, ID
 
     long? IEmbeddedStore.CapacityBytes => new[] { Options.QuotaBytes, Reporter.MeasureDisk()?.TotalBytes }.Where(bytes => bytes > 0).Min();
 
-    async ValueTask<PrefixSpace> IMeasuredStore.MeasureAsync(string prefix, CancellationToken cancellationToken)
+    ValueTask<KnownQuota?> IQuotaSource.QuotaOfAsync(string key, CancellationToken cancellationToken)
     {
-        var usage = await inside.UsageAsync(Do.GetPrefix(prefix).Range.From, entriesMax: 1, cancellationToken).ConfigureAwait(false);
-        var quota = Host.QuotaUses.FirstOrDefault(use => prefix.StartsWith(use.Quota.Prefix, StringComparison.Ordinal))?.Quota;
-        return new((long)usage.Total.LiveBytes, quota?.Prefix, quota?.Bytes ?? 0);
+        var quota = Host.QuotaUses.FirstOrDefault(use => key.StartsWith(use.Quota.Prefix, StringComparison.Ordinal))?.Quota;
+        return new(quota is null ? null : new KnownQuota(quota.Prefix, quota.Bytes));
     }
 
     ValueTask<GrantLeaseResult> IEmbeddedStore.GrantHeldLeaseAsync(HoldOptions options, CancellationToken cancellationToken)

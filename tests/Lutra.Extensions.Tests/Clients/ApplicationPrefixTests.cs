@@ -86,7 +86,7 @@ public sealed class ApplicationPrefixTests(RunningStore own) : IClassFixture<Run
     [Theory]
     [InlineData("remote/")]
     [InlineData("embedded/")]
-    public async Task Caches_leave_room_in_the_quota_for_locks(string prefix)
+    public async Task Locks_and_the_hybrid_cache_work_when_sessions_have_filled_the_quota(string prefix)
     {
         const int Quota = 1 << 20;
         await own.SetQuotaAsync(prefix, Quota);
@@ -103,11 +103,17 @@ public sealed class ApplicationPrefixTests(RunningStore own) : IClassFixture<Run
         Assert.InRange(await BytesAsync($"{prefix}hybrid/"), Quota / 8, Quota / 4);
 
         var sessions = host.Services.GetRequiredService<IDistributedCache>();
-        var full = await Assert.ThrowsAsync<LutraException>(() => Task.WhenAll(
-            Enumerable.Range(0, 50).Select(session => sessions.SetAsync($"{session}", RandomNumberGenerator.GetBytes(30_000)))));
+        var full = await Assert.ThrowsAsync<LutraException>(async () =>
+        {
+            for (var session = 0; session < 50; session++)
+                await sessions.SetAsync($"{session}", RandomNumberGenerator.GetBytes(30_000));
+        });
         Assert.Equal(LutraError.QuotaExceeded, full.Error);
-        Assert.InRange(await BytesAsync(prefix), Quota / 2, Quota * 0.95);
+        Assert.InRange(await BytesAsync(prefix), Quota * 0.9, Quota * 1.15);
         await using var held = await own.Node.Locks.AcquireAsync($"{prefix}locks/a");
+        var cache = host.Services.GetRequiredService<HybridCache>();
+        await cache.SetAsync("0", "new");
+        Assert.Equal("new", await cache.GetOrCreateAsync("0", _ => ValueTask.FromResult("new")));
     }
 
     private async Task<double> BytesAsync(string prefix) => (await own.Node.ListAsync(prefix).ToArrayAsync()).Sum(key => key.Value.Length);

@@ -69,6 +69,54 @@ public sealed class PrefixQuotaTests
         Assert.Equal(LutraError.QuotaExceeded, Write(Follower, Put("shop/3")).Error);
     }
 
+    [Fact]
+    public void A_full_prefix_admits_small_locks_and_records_but_no_data()
+    {
+        Fill();
+        SetQuota("shop/", 1);
+        Assert.True(Send(Follower, new GrantLeaseCommand(0xab, 600)).IsDone);
+        var job = new PutOperation(Bytes("shop/report.schedule"), Bytes("""{"schedule":"0 3 * * *","next":"2027-01-09T03:00:00Z"}"""));
+        var entry = new PutOperation(Bytes("shop/lock/ab"), default, Lease: 0xab);
+        Assert.All((Operation[])[job, entry], put => Assert.True(Write(Follower, put).IsDone));
+        Operation[] refused =
+        [
+            new PutOperation(Bytes("shop/lock/cd"), default, Lease: 0xab),
+            new PutOperation(Bytes("shop/large/ab"), Incompressible.Bytes(9000), Lease: 0xab),
+            new PutOperation(Bytes("shop/output-cache/x/tag"), default, Lease: 0xab),
+            new TransactionOperation([], [entry, Put("shop/more")], []),
+        ];
+        Assert.All(refused, put => Assert.Equal(LutraError.QuotaExceeded, Write(Follower, put).Error));
+    }
+
+    [Fact]
+    public void The_allowance_for_locks_is_fixed_and_returns_when_they_are_released()
+    {
+        Fill();
+        for (var lease = 1; lease <= 3; lease++)
+        {
+            Assert.True(Send(Follower, new GrantLeaseCommand(lease, 600)).IsDone);
+            List<Response> responses = [];
+            for (var name = 0; name < 200; name++)
+            {
+                var entry = Put($"shop/locks/{name}/{lease}") with { Lease = lease };
+                cluster.Nodes[name % 3].Requests.Write(new WriteCommand(entry), null, responses.Add);
+            }
+
+            Assert.True(cluster.Scheduler.RunUntil(() => responses.Count == 200, Long));
+            Assert.InRange(responses.Count(response => response.IsDone) * ValueBytes, 240_000, 256 * 1024);
+            Assert.True(Send(Follower, new RevokeLeaseCommand(lease)).IsDone);
+        }
+    }
+
+    [Fact]
+    public void A_revert_may_fill_twice_the_quota()
+    {
+        Fill();
+        var restored = Enumerable.Range(0, 200)
+            .TakeWhile(key => Send(Follower, new WriteCommand(Put($"shop/old/{key}")) { IsRevert = true }).IsDone).Count();
+        Assert.InRange(restored * ValueBytes, 0.8 * QuotaBytes, 1.1 * QuotaBytes);
+    }
+
     [Theory]
     [InlineData("delete")]
     [InlineData("raise")]

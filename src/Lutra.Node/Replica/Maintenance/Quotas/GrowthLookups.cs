@@ -20,7 +20,7 @@ internal sealed class GrowthLookups(ReplicaContext context, KeyspaceStore keyspa
     private readonly Queue<(ProposalId Request, long AtMillis)> expiries = new();
 
     /// <summary>The accounts in which a put creates a key or enlarges a value; null until that is known.</summary>
-    public QuotaAccount[]? TakeOrBegin(ProposalId request, List<QuotaPut> puts)
+    public QuotaAccount[]? TakeOrBegin(ProposalId request, IEnumerable<QuotaPut> puts)
     {
         while (expiries.TryPeek(out var oldest) && oldest.AtMillis <= context.Node.Clock.NowMillis)
             answers.Remove(expiries.Dequeue().Request);

@@ -6,11 +6,13 @@ using Lutra.Storage.Measures;
 namespace Lutra.Node.Replica.Maintenance.Quotas;
 
 /// <summary>What a node knows of the space that one quota's prefix takes. A state transfer replaces it. Loop only.</summary>
-internal sealed class QuotaAccount(CountedPrefix prefix)
+internal sealed class QuotaAccount(CountedPrefix prefix, LockAllowance allowance)
 {
     public PrefixQuota Quota { get; set; } = prefix.Quota;
 
     public Counter Written { get; } = prefix.Written;
+
+    public LockAllowance Allowance => allowance;
 
     /// <summary>Null before the first one.</summary>
     public QuotaEstimate? Estimate { get; set; }

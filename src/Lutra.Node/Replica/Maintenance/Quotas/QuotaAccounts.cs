@@ -74,7 +74,7 @@ internal sealed class QuotaAccounts(ReplicaContext context, KeyspaceStore keyspa
 
     private QuotaAccount Open(CountedPrefix prefix, long storeBytes)
     {
-        var account = new QuotaAccount(prefix) { InitialBytesMax = storeBytes };
+        var account = new QuotaAccount(prefix, new LockAllowance(context, keyspace, raft, stage)) { InitialBytesMax = storeBytes };
 
         // The other half is for the puts until the first estimate.
         var enoughBytes = prefix.Quota.Bytes / 2;
