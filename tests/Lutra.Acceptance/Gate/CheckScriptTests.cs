@@ -33,11 +33,11 @@ public sealed partial class CheckScriptTests : IDisposable
     public async Task The_check_tier_counts_steps_and_tests_and_repeats_what_failed()
     {
         FakeDotnet("~Acceptance.Faults.*MaxParallelThreads", Failure);
-        foreach (var calls in (int[])[23, 2])
+        foreach (var calls in (int[])[26, 2])
         {
             var (exitCode, output) = await checkout.RunAsync("./check");
             Assert.Equal(1, exitCode);
-            Assert.EndsWith("Failed steps: faults\n70 passed, 2 failed", output, StringComparison.Ordinal);
+            Assert.EndsWith("Failed steps: faults\n103 passed, 2 failed", output, StringComparison.Ordinal);
             Assert.Equal(calls, checkout.Calls.Length);
         }
     }
@@ -113,14 +113,17 @@ public sealed partial class CheckScriptTests : IDisposable
     {
         await checkout.RunAsync("./check", "tests", "format", "build", "faults", "packages", "simulation");
         Assert.Equal(
-            ["build", "files", "lint", "tests-engine", "tests-manual", "tests-other", "acceptance-manual", "acceptance-other", "faults"],
+            [
+                "build", "files", "lint", "tests-engine", "tests-server", "tests-extensions", "tests-manual", "tests-other",
+                "acceptance-manual", "acceptance-samples", "acceptance-other", "faults",
+            ],
             StepsOf((await checkout.RunAsync("./check")).Output));
     }
 
     [Theory]
     [InlineData("docs/using/keys.md", "tests-manual acceptance-manual")]
-    [InlineData("src/Lutra.Extensions.Hosting/New.cs", "tests-manual tests-other acceptance-manual acceptance-other")]
-    [InlineData("src/Lutra.Settings/Copies/New.cs", "tests-manual tests-other packages acceptance-manual acceptance-other faults")]
+    [InlineData("src/Lutra.Extensions.Hosting/New.cs", "tests-extensions tests-manual acceptance-manual acceptance-samples")]
+    [InlineData("src/Lutra.Cli/New.cs", "tests-manual tests-other packages acceptance-manual acceptance-samples acceptance-other faults")]
     public async Task The_check_tier_repeats_only_what_a_change_can_affect(string file, string repeated)
     {
         await checkout.RunAsync("./check");
@@ -145,7 +148,7 @@ public sealed partial class CheckScriptTests : IDisposable
     public async Task The_simulation_runs_beside_the_acceptance_tests_and_its_failure_counts()
     {
         const string Script = "[[ $1 == test ]] || { : >tmp/began; exit 1; }; until [[ -e tmp/began ]]; do sleep 0.1; done";
-        FakeDotnet("--marks\\|MaxParallelThreads", Script);
+        FakeDotnet("--marks\\|~Acceptance.Faults.*MaxParallelThreads", Script);
         var (exitCode, output) = await checkout.RunAsync("./check");
         Assert.Equal(1, exitCode);
         Assert.Contains("Failed steps: simulation\n", output, StringComparison.Ordinal);
@@ -191,6 +194,8 @@ public sealed partial class CheckScriptTests : IDisposable
     [InlineData("mutants-1")]
     [InlineData("tests-cluster")]
     [InlineData("tests-engine")]
+    [InlineData("tests-server")]
+    [InlineData("tests-extensions")]
     [InlineData("tests-keyspace")]
     public void The_inputs_of_a_step_include_what_their_projects_reference(string step)
     {
@@ -199,8 +204,10 @@ public sealed partial class CheckScriptTests : IDisposable
         var listed = Tool.Run("env", "-C", root, "bash", "-c", $"source build/inputs; inputs_of {step} | grep -z 'csproj$'").Output;
         var projects = listed.Trim().Split('\0', StringSplitOptions.RemoveEmptyEntries).Select(path => Path.Combine(root, path)).ToList();
 
-        // Of the command line, these steps run only "lutra sim".
-        var referenced = projects.Where(project => Path.GetFileName(project) != "Lutra.Cli.csproj").SelectMany(ReferencesOf).ToList();
+        // Of the command line, these steps run only "lutra sim". They only borrow files from the acceptance tests.
+        var referenced = projects
+            .Where(project => Path.GetFileNameWithoutExtension(project) is not ("Lutra.Cli" or "Lutra.Acceptance"))
+            .SelectMany(ReferencesOf).ToList();
         Assert.NotEmpty(referenced);
         Assert.Empty(referenced.Except(projects));
 
