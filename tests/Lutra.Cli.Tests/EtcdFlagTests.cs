@@ -96,7 +96,7 @@ public sealed class EtcdFlagTests : IDisposable
     public void The_docs_list_the_options_that_etcd_lacks() => RequireTable(
         "own options", "| option | variable |\n| --- | --- |",
         from option in EtcdFlags.Own
-        let variable = option.ExtendsEtcd ? $"`{Settings.OptionSource.EnvironmentName(option.Key)}`" : "none"
+        let variable = option.ExtendsEtcd ? $"`{Cli.Options.OptionSource.EnvironmentName(option.Key)}`" : "none"
         select $"| `--{option.Etcd}` | {variable} |");
 
     [Fact]
