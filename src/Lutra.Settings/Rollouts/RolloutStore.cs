@@ -151,6 +151,13 @@ internal sealed class RolloutStore(ILutraClient client, string prefix)
         $"The rollout has halted at the current settings, and the last good ones cannot be read any more. {failure} "
         + $"Correct the settings, or to try them again, delete the key {FailureKey}.");
 
+    /// <summary>Records that a later revision still has the settings that failed.</summary>
+    public Task ConfirmAsync(RolloutFailure failure, long revision, CancellationToken cancellationToken) => UpdateAsync(
+        state => state.Failure?.Revision == failure.Revision
+            ? [Do.PutJson(FailureKey, failure with { Revision = revision }, RolloutJson.Default.RolloutFailure)]
+            : [],
+        cancellationToken);
+
     public Task ClearAsync(RolloutFailure failure, CancellationToken cancellationToken) =>
         UpdateAsync(state => state.Failure?.Revision == failure.Revision ? [Do.Delete(FailureKey)] : [], cancellationToken);
 

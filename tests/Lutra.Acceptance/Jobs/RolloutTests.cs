@@ -132,18 +132,27 @@ public sealed class RolloutTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_new_version_gets_failed_settings_after_the_good_ones_and_does_not_release_the_old_version()
+    public async Task A_replica_that_crashes_on_the_last_good_settings_does_not_try_the_failed_ones()
     {
-        var old = (await StartAsync(1))[0];
+        await StartAsync(1);
         await site.RunAsync("touch bad.new.1 bad.old.2");
         await SetAsync("new");
         await StatusAsync(1);
-        Start(2);
-        await Poll.UntilAsync(async () => (await StatusAsync(1, "-o json")).Contains("\"ready\"", StringComparison.Ordinal));
-        old.Terminate();
-        await EndsAsync(old, 0);
-        await StatusAsync(0);
-        Assert.Equal(["old", "new", "old", "old", "new"], site.Log);
+        Assert.Contains("are not tried", await EndsAsync(Start(2), 9), StringComparison.Ordinal);
+        Assert.Equal(["old", "new", "old", "old"], site.Log);
+    }
+
+    [Fact]
+    public async Task Failed_settings_that_are_written_again_stay_failed_after_a_compaction()
+    {
+        await StartAsync(1);
+        await SetAsync("typo");
+        await StatusAsync(1);
+        await SetAsync("typo");
+        await StatusAsync(1);
+        await CompactAsync();
+        Assert.Contains("Correct the settings", await EndsAsync(Start(2), 2), StringComparison.Ordinal);
+        Assert.Equal(["old", "typo", "old"], site.Log);
     }
 
     [Fact]
@@ -340,7 +349,7 @@ public sealed class RolloutTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_compacted_failure_ends_when_a_new_replica_is_ready_and_none_is_halted()
+    public async Task A_compacted_failure_ends_if_the_settings_were_written_since()
     {
         var halted = (await StartAsync(1))[0];
         await SetAsync("typo");

@@ -81,20 +81,11 @@ internal sealed class FakeService(ILutraClient store, Random random) : IAsyncDis
         await PauseAsync();
     }
 
-    /// <summary>Whatever came before, a good change reaches all replicas, and so does a new version that needs other settings.</summary>
+    /// <summary>Whatever came before, a good change reaches all replicas.</summary>
     public async Task RecoverAsync()
     {
         IsDatabaseDown = false;
         await CompletesAsync(await ChangeAsync("ab"));
-        var value = await ChangeAsync("c");
-        await Poll.UntilAsync(async () => (await ReadAsync()).State.Failure is not null, Rule.ToString);
-        for (var number = 0; number < hosts.Count; number++)
-        {
-            await DeployAsync(number, 'c');
-            await Poll.UntilAsync(() => hosts[number].Job is { Serves: true }, Rule.ToString);
-        }
-
-        await CompletesAsync(value);
     }
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(hosts.Select(host => host.DisposeAsync().AsTask()));

@@ -41,11 +41,7 @@ internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, 
     private SettingsVersion? currentAtStart;
 
     // This replica's settings at the revision of the recorded failure. They are kept because that revision may be compacted.
-    // If it already was, the settings that were current when the replica first saw the failure are presumed to be those.
     private SettingsVersion? rejected;
-
-    /// <summary>Whether the program has its settings because the earlier ones did not work here, or could not be read.</summary>
-    public bool HadNoChoice { get; set; }
 
     /// <summary>Returns the last good settings if possible, and a change to try before them if the whole service is stopped.</summary>
     /// <exception cref="LutraException">The rollout has halted at the current settings, and there are no earlier ones.</exception>
@@ -69,7 +65,7 @@ internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, 
         if (current.Fault is not null)
             throw current.Fault;
         if ((good.Fault is not null || state.Good == 0) && state.Failure is { } standing
-            && await history.AreUnchangedSinceAsync(standing.Revision, current, cancellationToken))
+            && await HasFailedAsync(current, standing, cancellationToken))
         {
             var halted = store.ExplainHalt(ResultWriter.Text($"{standing}"));
             return (fallback?.Load(halted, failed: current).ToVersion() ?? throw halted, null);
@@ -78,7 +74,6 @@ internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, 
         // It is normal that the last good revision is compacted when the settings have not changed for a while.
         if (good.Fault is not null && (state.Failure is not null || others.All(other => other.State != ReplicaReport.Ready)))
             ErrorOutput.Note($"The last good revision, {good.Revision}, cannot be read. Starting with the current settings.");
-        HadNoChoice = good.Fault is not null && state.Failure is not null;
         return (current, null);
     }
 
@@ -88,21 +83,12 @@ internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, 
         return new Observation(state, current, current.IsSameAs(program.Settings), program.IsReady);
     }
 
-    /// <summary>Whether the replica had to take the current settings despite a failure, and they work.</summary>
-    public bool Disputes(Observation seen) => seen.State.Failure is not null && seen.CurrentWorks && HadNoChoice;
-
-    /// <summary>A failure ends when the settings have changed, or when they work after all and it protects no replica any more.</summary>
-    public async Task<RolloutFailure?> FindEndedFailureAsync(Observation seen, CancellationToken cancellationToken)
+    /// <summary>Whether the current settings are those that have failed. Otherwise the failure has ended.</summary>
+    public async Task<bool> HasFailedAsync(SettingsVersion current, RolloutFailure failure, CancellationToken cancellationToken)
     {
-        if (seen.State.Failure is not { } failure)
-            return null;
-        if (Disputes(seen) && !(await registration.ReadOthersAsync(cancellationToken)).Any(IsProtected))
-            return failure;
-        return await HasFailedAsync(seen.Current, failure, cancellationToken) ? null : failure;
-
-        bool IsProtected(ReplicaReport other) => other.State == ReplicaReport.Starting
-            ? other.Revision < failure.Revision
-            : other.State is not (ReplicaReport.Ready or ReplicaReport.Unready);
+        if (rejected?.Revision != failure.Revision && await history.AreUnchangedSinceAsync(failure.Revision, current, cancellationToken))
+            rejected = current with { Revision = failure.Revision };
+        return rejected?.Revision == failure.Revision && rejected.IsSameAs(current);
     }
 
     /// <summary>Returns the revision that should become the last good one, if any.</summary>
@@ -128,7 +114,7 @@ internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, 
     {
         var next = seen.HasCurrent ? null : seen.Current;
         if (seen.State.Failure is not null)
-            next = await FindRecoveryAsync(program, seen.State, seen.Current, cancellationToken);
+            next = await FindRecoveryAsync(program, seen.State, cancellationToken);
         return next is null ? null : new PendingChange(next, seen.State, next.IsSameAs(currentAtStart!));
     }
 
@@ -164,26 +150,12 @@ internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, 
         return (state, current);
     }
 
-    // A failure does not bind a replica that serves nothing. One that serves from its file still catches up with the last good settings.
-    private async Task<SettingsVersion?> FindRecoveryAsync(
-        ProgramRun program, RolloutState state, SettingsVersion current, CancellationToken cancellationToken)
+    // A replica that serves nothing, or serves from its file, still catches up with the last good settings.
+    private async Task<SettingsVersion?> FindRecoveryAsync(ProgramRun program, RolloutState state, CancellationToken cancellationToken)
     {
-        if (program.IsReady && !program.Settings.IsFromFile)
+        if (state.Good == 0 || (program.IsReady && !program.Settings.IsFromFile))
             return null;
-        List<SettingsVersion> choices = state.Good > 0 ? [await history.ReadAsync(state.Good, cancellationToken)] : [];
-        if (!program.IsReady)
-            choices.Add(current);
-        return choices.Find(choice => choice.Fault is null && !choice.IsSameAs(program.Settings) && !unusable.Any(choice.IsSameAs));
-    }
-
-    private async Task<bool> HasFailedAsync(SettingsVersion current, RolloutFailure failure, CancellationToken cancellationToken)
-    {
-        if (rejected?.Revision != failure.Revision)
-        {
-            var read = await history.ReadAsync(failure.Revision, cancellationToken);
-            rejected = read.IsGone ? current with { Revision = failure.Revision } : read;
-        }
-
-        return rejected.IsSameAs(current);
+        var good = await history.ReadAsync(state.Good, cancellationToken);
+        return good.Fault is null && !good.IsSameAs(program.Settings) && !unusable.Any(good.IsSameAs) ? good : null;
     }
 }

@@ -17,7 +17,6 @@ internal sealed class Replica : IAsyncDisposable
     private readonly RolloutStore store;
     private readonly Registration registration;
     private readonly ChangeFinder finder;
-    private readonly ReplicaReview review;
     private readonly TurnQueue turns;
     private readonly FallbackFile? fallback;
     private readonly RolloutOptions options;
@@ -32,8 +31,7 @@ internal sealed class Replica : IAsyncDisposable
         (this.store, this.fallback, this.options, this.supervisor) = (store, fallback, options, supervisor);
         registration = new Registration(store) { IsSteady = () => program is { IsSteady: true } };
         finder = new ChangeFinder(store, history, registration);
-        review = new ReplicaReview(finder, store, registration, fallback);
-        turns = new TurnQueue(store, history, review, registration, options);
+        turns = new TurnQueue(store, history, new ReplicaReview(finder, store, registration, fallback), registration, options);
     }
 
     public static async Task<ExitCode> RunAsync(
@@ -116,7 +114,7 @@ internal sealed class Replica : IAsyncDisposable
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(supervisor.Stopping);
         try
         {
-            for (var timeout = TimeSpan.Zero; ; timeout = IsAtRest() ? Timeout.InfiniteTimeSpan : RolloutStore.RetryDelay)
+            for (var timeout = TimeSpan.Zero; ; timeout = PollInterval())
             {
                 var next = bursts.ReadNextAsync(token => turns.NextAsync(program, bursts.Reads, token), timeout, waiting.Token);
                 if (await Task.WhenAny(next, program.Exit) != next)
@@ -130,8 +128,8 @@ internal sealed class Replica : IAsyncDisposable
             return null;
         }
 
-        // No watch announces that the program has become ready, or that other replicas have left.
-        bool IsAtRest() => registration.Report.Serving && !review.DisputesFailure;
+        // No watch announces that the program has become ready.
+        TimeSpan PollInterval() => registration.Report.Serving ? Timeout.InfiniteTimeSpan : RolloutStore.RetryDelay;
     }
 
     private async Task TakeAsync(Turn turn)
@@ -146,7 +144,6 @@ internal sealed class Replica : IAsyncDisposable
                 return;
             }
 
-            finder.HadNoChoice = !program.IsReady;
             var cause = program.IsReady ? "The settings have changed." : "The replica serves nothing.";
             await JudgeAsync(turn, await RestartAsync(turn.Settings, cause));
         }

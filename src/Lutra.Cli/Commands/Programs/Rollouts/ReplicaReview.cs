@@ -12,9 +12,6 @@ internal sealed class ReplicaReview(ChangeFinder finder, RolloutStore store, Reg
     // The program that was ready at the previous review, if any.
     private ProgramRun? lastReady;
 
-    /// <summary>Whether this replica serves with failed settings, and ends the failure once no other has earlier ones.</summary>
-    public bool DisputesFailure { get; private set; }
-
     /// <summary>Reports the replica's state, and returns the settings that it should try, if any.</summary>
     public async Task<PendingChange?> RunAsync(ProgramRun program, CancellationToken cancellationToken)
     {
@@ -24,12 +21,15 @@ internal sealed class ReplicaReview(ChangeFinder finder, RolloutStore store, Reg
         if (seen.IsReady)
             fallback?.Save(program.Settings.Layers);
 
-        DisputesFailure = finder.Disputes(seen);
-        if (await finder.FindEndedFailureAsync(seen, cancellationToken) is { } ended)
+        if (seen.State.Failure is { } ended && !await finder.HasFailedAsync(seen.Current, ended, cancellationToken))
         {
             await store.ClearAsync(ended, cancellationToken);
             seen = seen with { State = seen.State with { Failure = null } };
         }
+
+        // After a compaction, new replicas would take settings that were written again for corrected ones.
+        if (seen.State.Failure is { } standing && !seen.HasCurrent && seen.Current.WrittenAt > standing.Revision)
+            await store.ConfirmAsync(standing, seen.Current.Revision, cancellationToken);
 
         // Before the report: a starting replica that sees this one serve must also see the good revision.
         if (await finder.FindGoodRevisionAsync(seen, program.Settings.Revision, cancellationToken) is { } good)
@@ -45,6 +45,8 @@ internal sealed class ReplicaReview(ChangeFinder finder, RolloutStore store, Reg
         var change = await finder.FindChangeAsync(seen, program, cancellationToken);
         if (!program.Exit.IsCompleted)
             await ReportAsync(seen, seen.ReplicaState(change), program.Settings.Revision, cancellationToken);
+        else if (change is null && !seen.HasCurrent)
+            ErrorOutput.Note($"The current settings are not tried, because they have failed. {ResultWriter.Text($"{seen.State.Failure}")}");
         return change;
     }
 
