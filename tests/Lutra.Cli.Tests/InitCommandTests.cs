@@ -49,7 +49,7 @@ public sealed class InitCommandTests : IDisposable
         Assert.Empty(errors);
         Assert.Equal((address, listen), (options.Node.Address, options.Api.Address));
         Assert.Equal($"1={address},2=db2:2379", file!.Find("peers")!.Text);
-        Assert.Equal("/mnt/a #b", file.Find("backup-to")!.Text);
+        Assert.Equal("/mnt/a #b/lutra/prod", file.Find("backup-to")!.Text);
         Assert.False(options.Tls.Server!.ClientCertificateRequired);
     }
 
@@ -105,8 +105,30 @@ public sealed class InitCommandTests : IDisposable
         var run = await InitAsync("db3", "--backup-to=/mnt/backup");
 
         Assert.Equal(["db1/lutra.conf", "db2/lutra.conf", "env"], before.Except(Contents()).Select(file => file.Name));
-        Assert.Contains("backup-to = /mnt/backup", File.ReadLines(In("db2/lutra.conf")));
+        Assert.Contains("backup-to = /mnt/backup/lutra/prod", File.ReadLines(In("db2/lutra.conf")));
         Assert.Contains("node 2, changed settings", run.Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("/mnt/nas/", "/mnt/nas/lutra/prod")]
+    [InlineData("/mnt/backup/lutra", "/mnt/backup/lutra/lutra/prod")]
+    [InlineData("/mnt/backup/lutra/test", "/mnt/backup/lutra/test")]
+    public async Task A_new_backup_lies_two_levels_below_any_mount_point(string given, string written)
+    {
+        Assert.Contains($"create {written} on it", (await InitAsync("db1", $"--backup-to={given}")).Output, StringComparison.Ordinal);
+        await InitAsync($"--backup-to={given}");
+        Assert.Contains($"backup-to = {written}", File.ReadLines(In("db1/lutra.conf")));
+    }
+
+    [Fact]
+    public async Task An_existing_backup_stays_where_it_is()
+    {
+        await InitAsync("db1", "--backup-to=/mnt/backup");
+        cluster.Write("db1/lutra.conf", (await File.ReadAllTextAsync(In("db1/lutra.conf"))).Replace("/lutra/prod", ""));
+
+        await InitAsync("db1", "db2", "--backup-to=/mnt/backup/");
+
+        Assert.All(["db1", "db2"], host => Assert.Contains("backup-to = /mnt/backup", File.ReadLines(In($"{host}/lutra.conf"))));
     }
 
     [Fact]

@@ -19,7 +19,8 @@ internal sealed class InitCommand : IssuingCommand
 
     private readonly Option<string?> backup = new(OptionTable.BackupTo.Flag)
     {
-        Description = "Back up every write continuously to this bucket, or to a directory that all machines share",
+        Description = "Back up every write continuously to this bucket, or to a directory that all machines share. "
+            + "A new directory gets /lutra/prod appended, unless it ends in /lutra/NAME",
         HelpName = OptionTable.BackupTo.ValueName,
     };
 
@@ -57,9 +58,8 @@ internal sealed class InitCommand : IssuingCommand
         if (named.CountBy(names => names[0]).FirstOrDefault(host => host.Value > 1).Key is { } twice)
             throw new UsageException($"{twice} is named twice. Each node needs a machine of its own.");
         Dictionary<OptionInfo, string> changes = parsed.GetValue(target) is { } path ? MachineSettings.PathsIn(FullPath(target, path)) : [];
-        var destination = parsed.GetValue(backup) is { } text ? Destination(text) : null;
-
         var cluster = new ClusterFolder(directory, issuer);
+        var destination = parsed.GetValue(backup) is { } text ? Destination(text, cluster) : null;
         new Rotation(cluster).RefuseIfUnderWay();
         return NextSteps.Of(cluster, cluster.Write(named, changes, destination));
     }
@@ -87,16 +87,30 @@ internal sealed class InitCommand : IssuingCommand
     private static bool IsMachine(string host) => host is not (['*', ..] or "::") && !host.StartsWith("0.0.", StringComparison.Ordinal)
         && PeerAddress.TryParse(Machine.AddressOf(host), out _) is not null;
 
-    private string Destination(string text)
+    private string Destination(string text, ClusterFolder cluster)
     {
         try
         {
-            return Destinations.Parse(text, isForReading: false) is S3Destination ? Plain(backup, text) : FullPath(backup, text);
+            return Destinations.Parse(text, isForReading: false) is S3Destination
+                ? Plain(backup, text)
+                : BackupDirectory(FullPath(backup, text), cluster);
         }
         catch (ArgumentException invalid)
         {
             throw new UsageException($"{backup.Name}: {invalid.Message}");
         }
+    }
+
+    /// <summary>
+    /// A node takes a missing directory for an empty backup, but not one whose parent is missing too. The path may be a mount point, so a
+    /// new backup lies two levels below it.
+    /// </summary>
+    private static string BackupDirectory(string path, ClusterFolder cluster)
+    {
+        var given = path.TrimEnd('/', '\\');
+        var present = cluster.Machines.Select(machine => machine.Settings[OptionTable.BackupTo]);
+        return present.FirstOrDefault(each => each?.TrimEnd('/', '\\') == given)
+            ?? (given.Split('/', '\\') is [.., "lutra", _] ? given : $"{given}/lutra/prod");
     }
 
     // The path is one of the machines, so this one cannot complete it.

@@ -38,6 +38,8 @@ internal static class NextSteps
         {
             yield return "Changed settings apply once you copy them and restart the node. A change of the peers alone can wait:";
             yield return $"  {CopyOf(cluster, changed, MachineSettings.FileName)}";
+            if (changed.Settings[OptionTable.BackupTo] is { } backup && !before.Exists(each => each[OptionTable.BackupTo] == backup))
+                yield return $"The backup goes to {backup}.";
         }
 
         if (written.Find(machine => machine.IsNew) is { } added)
@@ -109,14 +111,9 @@ internal static class NextSteps
         };
     }
 
-    /// <summary>A node takes a missing directory for an empty backup, but not one whose parent is missing too.</summary>
-    private static string ForDirectory(string path)
-    {
-        var mounting = $"Before the start, mount the volume on each machine, and create {path} on it, writable for the user lutra.";
-        var access = $"{path}/".StartsWith($"{PackagedBackup}/", StringComparison.Ordinal)
+    private static string ForDirectory(string path) =>
+        $"Before the start, mount the volume on each machine, and create {path} on it, writable for the user lutra."
+        + ($"{path}/".StartsWith($"{PackagedBackup}/", StringComparison.Ordinal)
             ? ""
-            : $" Add ReadWritePaths={path} with 'systemctl edit lutra'.";
-        return $"{mounting}{access}{Environment.NewLine}Its parent must be missing when the volume is, or the nodes can start empty "
-            + $"beside their backup. For a volume at {PackagedBackup}, use a path such as {PackagedBackup}/lutra/prod.";
-    }
+            : $" Add ReadWritePaths={path} with 'systemctl edit lutra'.");
 }
