@@ -288,12 +288,27 @@ public sealed class ClusterCheckTests
         isReported ? ["history_cut"] : [],
         Check($"{Healthy},\"history_cut_early\":{Now - agoMillis}").Select(finding => finding.Code));
 
-    [Fact]
-    public void A_member_that_history_has_filled_is_told_how_to_be_replaced()
+    [Theory]
+    [InlineData(500, 0, true)]
+    [InlineData(200, 200, false)]
+    public void A_full_member_that_is_behind_is_told_how_to_be_replaced(int historyBytes, int ownBytes, bool needsCompaction)
     {
-        const string Full = "\"disk_full\":true,\"disk_total\":1000,\"history_bytes\":500";
-        var findings = Check($"{Healthy},\"revision\":9000", $"{Healthy},\"revision\":9000", $"{Healthy},{Full}");
-        Assert.Equal("lutra member replace 3", Assert.Single(findings, finding => finding.Code == "disk_space").Command);
+        var ahead = $"{Healthy},\"revision\":9000,\"history_bytes\":{historyBytes}";
+        var findings = Check(ahead, ahead, $"{Healthy},\"disk_full\":true,\"disk_total\":1000,\"history_bytes\":{ownBytes}");
+        var finding = Assert.Single(findings, finding => finding.Code == "disk_space");
+        Assert.Equal("lutra member replace 3", finding.Command);
+        Assert.Equal(needsCompaction, finding.Advice.Contains("lutra compact", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(20_000, 0, "lutra member replace 3")]
+    [InlineData(20_000, 900, null)]
+    [InlineData(100, 0, null)]
+    public void So_is_one_that_has_no_room_for_a_snapshot(int behindMillis, int receivedBytes, string? command)
+    {
+        var leader = Peer(3, $"\"connected\":true,\"lag\":1,\"behind\":{behindMillis},\"transfer_received\":{receivedBytes}");
+        var findings = Check($"{leader},\"store_bytes\":1700", Healthy, $"{Healthy},\"disk_total\":1000,\"disk_free\":840");
+        Assert.Equal(command, findings.SingleOrDefault(finding => finding.Code == "disk_space")?.Command);
     }
 
     [Fact]

@@ -7,12 +7,13 @@ namespace Lutra.Server.Doctor.Checks;
 /// <summary>Finds a loop, disk, applier, lease expiries, followers or snapshot transfers that are slow or make no progress.</summary>
 internal static class ProgressCheck
 {
+    public static readonly TimeSpan LagMax = TimeSpan.FromSeconds(10);
+
     private const int AttemptsMax = 2;
     private const long LagEntriesMax = 10_000;
 
     private static readonly TimeSpan Stalled = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Slow = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan LagMax = TimeSpan.FromSeconds(10);
 
     public static IEnumerable<Finding> Of(ClusterView cluster) =>
         cluster.Reports.SelectMany(report => OfNode(report).Concat(report.Peers.Select(OfPeer).OfType<Finding>()));

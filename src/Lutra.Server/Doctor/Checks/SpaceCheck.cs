@@ -44,7 +44,7 @@ internal static class SpaceCheck
     private static Finding? OfDisk(ClusterView cluster, MemberReport node)
     {
         const string Cure = "Delete other files, or move the data to a larger disk.";
-        var disk = $"The disk of node {node.Name}";
+        var (disk, leader) = ($"The disk of node {node.Name}", cluster.Leader);
         if (IsDiskFull(node))
         {
             var withSpace = cluster.Voters.Count(voter => !voter.IsSilent && !(voter.Report is { } report && IsDiskFull(report)));
@@ -53,19 +53,20 @@ internal static class SpaceCheck
                 : "Writes continue on the other nodes, but this one falls behind and cannot stand in for them.";
             var advice = $"{effect} {Cure} {DiskFullException.OtherCauses}";
 
-            // A compaction reaches a member through its log, for which it has no room.
-            var isBehind = cluster.Leader is { } leader && withSpace >= cluster.Majority && leader.Revision > node.Revision;
-            return isBehind && node.HistoryBytes > node.DiskTotal / 10
-                ? new Finding(
-                    "disk_space", node.Name, FindingLevel.Problem, $"{disk} is full.",
-                    $"{advice} Its history takes {Figures.Size(node.HistoryBytes.Value)}. If it does not catch up, run "
-                    + "'lutra compact --keep 0', stop the node, and delete its data directory. Start it again after this command:",
-                    $"lutra member replace {node.Name}")
-                : new Finding("disk_space", node.Name, FindingLevel.Problem, $"{disk} is full.", advice);
+            var full = new Finding("disk_space", node.Name, FindingLevel.Problem, $"{disk} is full.", advice);
+            return withSpace >= cluster.Majority && leader?.Revision > node.Revision ? WithReplacement(full, leader, node) : full;
         }
 
         if (node is not { DiskFree: { } free, DiskTotal: > 0 and var total })
             return null;
+
+        // A snapshot that does not fit is deleted and sent again, so this disk is hardly ever seen full.
+        if (leader?.Peers.FirstOrDefault(peer => peer.Name == node.Name) is { } peer && peer.Behind > ProgressCheck.LagMax
+            && leader.StoreBytes is { } storeBytes && storeBytes - (peer.TransferReceived ?? 0) > free)
+        {
+            var text = $"{disk} has no room for a snapshot of the store, which has {Figures.Size(storeBytes)}, and the node is behind.";
+            return WithReplacement(new Finding("disk_space", node.Name, FindingLevel.Warning, text, Cure), leader, node);
+        }
 
         // A small disk never has as much free as a large one should keep.
         if (free < Math.Max(total / 20, Math.Min(total / 4, DiskFreeMin)))
@@ -83,11 +84,26 @@ internal static class SpaceCheck
             $"{Figures.Size(free)} are free; the estimate is based on growth in the last few minutes.");
     }
 
+    // A compaction reaches a member through its log, for which it has no room. Its replacement gets the leader's history.
+    private static Finding WithReplacement(Finding finding, MemberReport leader, MemberReport node)
+    {
+        var compaction = leader.HistoryBytes > node.DiskTotal / 4
+            ? $"discard the cluster's {Figures.Size(leader.HistoryBytes.Value)} of history with 'lutra compact --keep 0'. Then "
+            : "";
+        return finding with
+        {
+            Advice = $"{finding.Advice} If the disk holds only this node's data, and the node does not catch up, {compaction}stop it, "
+                + "and delete its data directory. Start it again after this command:",
+            Command = $"lutra member replace {node.Name}",
+        };
+    }
+
     private static Finding OfQuota(ClusterView cluster, MemberReport leader)
     {
         var text = $"The store on node {leader.Name} uses {Figures.Size(leader.StoreBytes ?? 0)}, "
             + $"and its quota is {Figures.Size(leader.Quota)}.";
-        var cure = $"Raise {cluster.Names[OptionTable.Quota]}, or delete the keys that you do not need and discard the history:";
+        var cure = "If a mistake has filled the store, finish its undo or revert first. "
+            + $"Raise {cluster.Names[OptionTable.Quota]}, or delete the keys that you do not need and discard the history:";
 
         // Only a compaction up to the last revision frees the keys that were just deleted.
         var finding = IsQuotaReached(leader)
