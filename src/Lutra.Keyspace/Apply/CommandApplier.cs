@@ -112,7 +112,7 @@ internal sealed class CommandApplier
             ? End(Execute(command, ref state, position, buildResult, isKept: false))
             : ApplyWithKey(command, ref state, position);
         if (outcome is not null)
-            stamps.Applied(command, revisionBefore, state);
+            Applied(command, ref state);
         return outcome;
     }
 
@@ -126,8 +126,15 @@ internal sealed class CommandApplier
             return null;
         if (command.Envelope.IdempotencyKey is not null)
             idempotency.Put(command.Envelope, IdempotencyTable.HashOf(command), done, ref state, position.Index.Value);
-        stamps.Applied(command, revisionBefore, state);
+        Applied(command, ref state);
         return outcome;
+    }
+
+    private void Applied(in DecodedCommand command, ref StateRecord state)
+    {
+        stamps.Applied(command, revisionBefore, state);
+        if (command.Command is WriteCommand { IsRevert: true })
+            state = state with { Reverts = state.Reverts.WrittenAt(state.Revision) };
     }
 
     private Outcome? ApplyWithKey(in DecodedCommand command, ref StateRecord state, LogPosition position)
@@ -172,6 +179,7 @@ internal sealed class CommandApplier
         {
             WriteCommand write => Write(write.Operation, ref state, index, buildResult, isKept),
             CompactCommand compact => Compact(compact, ref state),
+            RevertProgressCommand progress => RecordProgress(progress, ref state),
             SetFeatureLevelCommand set => SetFeatureLevel(set, ref state),
             RetiredCommand => new Outcome(null, null),
             GrantLeaseCommand grant => Grant(grant, ref state, index),
@@ -248,9 +256,32 @@ internal sealed class CommandApplier
                 LutraError.Compacted, $"Cannot compact to revision {revision}: the store is already compacted to revision {state.Floor}.");
         }
 
+        // A revert may have begun since the compaction was proposed.
+        if (command.Cause != CompactionCause.Request && state.Reverts.Limit(revision) < revision)
+            return Outcome.Refused(LutraError.InvalidArgument, $"An unfinished undo or revert needs the history before {revision}.");
+
         KeyspaceCoverage.Compacted.Hit();
-        state = state with { Floor = revision, CutEarlyMillis = command.IsEarly ? state.TimeMillis : state.CutEarlyMillis };
+        state = state with
+        {
+            Floor = revision,
+            CutEarlyMillis = command.Cause == CompactionCause.LackOfRoom ? state.TimeMillis : state.CutEarlyMillis,
+            Reverts = state.Reverts.Without(id => id.Revision < revision),
+        };
         return new Outcome(new CompactResult(new Revision(state.Revision)), null);
+    }
+
+    private static Outcome RecordProgress(RevertProgressCommand command, ref StateRecord state)
+    {
+        var revert = command.Revert;
+        if (!command.IsFinished && revert.Revision < state.Floor)
+        {
+            return Outcome.Refused(
+                LutraError.Compacted, $"Revision {revert.Revision} has been compacted; the oldest available revision is {state.Floor}.");
+        }
+
+        var reverts = command.IsFinished ? state.Reverts.Without(id => id == revert) : state.Reverts.With(revert, state.Revision);
+        state = state with { Reverts = reverts };
+        return default;
     }
 
     private static Outcome SetFeatureLevel(SetFeatureLevelCommand command, ref StateRecord state)

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Lutra.Keyspace.Layout;
 
 namespace Lutra.Keyspace.Commands;
 
@@ -13,11 +14,21 @@ internal sealed record WriteCommand(Operation Operation) : Command
 }
 
 /// <summary>Makes revisions below <paramref name="Revision"/> unreadable.</summary>
-internal sealed record CompactCommand(Revision Revision) : Command
+internal sealed record CompactCommand(Revision Revision, CompactionCause Cause = CompactionCause.Request) : Command;
+
+internal enum CompactionCause
 {
-    /// <summary>A voter lacks room, and cuts history that its limits would keep. The state records the time.</summary>
-    public bool IsEarly { get; init; }
+    /// <summary>A client or the limit of age. All other causes give way to <see cref="UnfinishedReverts"/>.</summary>
+    Request,
+
+    SizeLimit,
+
+    /// <summary>A voter cuts history that its limits would keep. The state records the time.</summary>
+    LackOfRoom,
 }
+
+/// <summary>Adds to the <see cref="UnfinishedReverts"/>, or removes from them. Refused if the history to keep is compacted.</summary>
+internal sealed record RevertProgressCommand(RevertId Revert, bool IsFinished) : Command;
 
 /// <summary>Later entries may use the features of <paramref name="Level"/>.</summary>
 internal sealed record SetFeatureLevelCommand(uint Level) : Command

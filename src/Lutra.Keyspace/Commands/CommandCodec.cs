@@ -148,6 +148,11 @@ internal static class CommandCodec
             case CompactCommand compact:
                 target.Varint(compact.Revision.Value);
                 break;
+            case RevertProgressCommand progress:
+                target.Varint(progress.Revert.Revision);
+                target.UInt64(progress.Revert.RangeHash);
+                target.Flag(progress.IsFinished);
+                break;
             case SetFeatureLevelCommand set:
                 target.Varint(set.Level);
                 break;
@@ -174,8 +179,14 @@ internal static class CommandCodec
         {
             case CommandKind.Write or CommandKind.Revert:
                 return new WriteCommand(OperationCodec.Read(ref source, ref values, depth: 0)) { IsRevert = kind == CommandKind.Revert };
-            case CommandKind.Compact or CommandKind.CompactEarly:
-                return new CompactCommand(new Revision(source.VarintSigned())) { IsEarly = kind == CommandKind.CompactEarly };
+            case CommandKind.Compact:
+                return new CompactCommand(new Revision(source.VarintSigned()));
+            case CommandKind.CompactForSize:
+                return new CompactCommand(new Revision(source.VarintSigned()), CompactionCause.SizeLimit);
+            case CommandKind.CompactEarly:
+                return new CompactCommand(new Revision(source.VarintSigned()), CompactionCause.LackOfRoom);
+            case CommandKind.RevertProgress:
+                return new RevertProgressCommand(new RevertId(source.VarintSigned(), source.UInt64()), IsFinished: source.Flag());
             case CommandKind.SetFeatureLevel or CommandKind.SetFeatureLevelWithDefaultLimits:
                 var level = source.Varint();
                 return level <= uint.MaxValue
@@ -200,7 +211,10 @@ internal static class CommandCodec
     private static CommandKind KindOf(Command command) => command switch
     {
         WriteCommand write => write.IsRevert ? CommandKind.Revert : CommandKind.Write,
-        CompactCommand compact => compact.IsEarly ? CommandKind.CompactEarly : CommandKind.Compact,
+        CompactCommand { Cause: CompactionCause.SizeLimit } => CommandKind.CompactForSize,
+        CompactCommand { Cause: CompactionCause.LackOfRoom } => CommandKind.CompactEarly,
+        CompactCommand => CommandKind.Compact,
+        RevertProgressCommand => CommandKind.RevertProgress,
         SetFeatureLevelCommand set => set.WithDefaultLimits ? CommandKind.SetFeatureLevelWithDefaultLimits : CommandKind.SetFeatureLevel,
         GrantLeaseCommand grant => grant.IsBound ? CommandKind.GrantBoundLease : CommandKind.GrantLease,
         RevokeLeaseCommand => CommandKind.RevokeLease,

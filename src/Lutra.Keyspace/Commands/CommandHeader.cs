@@ -22,6 +22,8 @@ internal enum CommandKind : byte
     SetFeatureLevelWithDefaultLimits = 13,
     CompactEarly = 14,
     Revert = 15,
+    CompactForSize = 16,
+    RevertProgress = 17,
 }
 
 [Flags]

@@ -33,7 +33,7 @@ internal static class CommandRules
         AuthCommand auth => AuthRules.Check(auth),
         AlarmCommand { Alarm.Kind: not (AlarmKind.NoSpace or AlarmKind.Corrupt) } alarm => Invalid($"Unknown alarm type {(int)alarm.Alarm.Kind}."),
         CompactCommand or SetFeatureLevelCommand or GrantLeaseCommand or RevokeLeaseCommand or CheckpointLeasesCommand or AlarmCommand
-            or RetiredCommand => null,
+            or RetiredCommand or RevertProgressCommand => null,
     };
 
     private static Refusal? CheckEnvelope(in CommandEnvelope envelope, Command command)

@@ -43,7 +43,8 @@ internal readonly struct CommandTraits(Feature feature, bool grows, RefusedBy re
     {
         WriteCommand write =>
             new(write.IsRevert ? Feature.Reverts : Feature.Basic, grows: true, RefusedBy.Freeze | RefusedBy.Standby, write.Operation),
-        CompactCommand { IsEarly: true } => new(Feature.History, grows: false, RefusedBy.Freeze | RefusedBy.Standby, operation: null),
+        CompactCommand { Cause: not CompactionCause.Request } or RevertProgressCommand =>
+            new(Feature.History, grows: false, RefusedBy.Freeze | RefusedBy.Standby, operation: null),
         SetFeatureLevelCommand { WithDefaultLimits: true } => new(Feature.History, grows: false, RefusedBy.None, operation: null),
         GrantLeaseCommand { IsBound: true } => new(Feature.BoundLeases, grows: true, RefusedBy.Freeze | RefusedBy.Standby, operation: null),
         GrantLeaseCommand => new(Feature.Basic, grows: true, RefusedBy.Freeze | RefusedBy.Standby, operation: null),

@@ -37,6 +37,8 @@ internal readonly record struct StateRecord(
     /// <summary>The log's time at which history was last cut for lack of room; 0 if it never was.</summary>
     public long CutEarlyMillis { get; init; }
 
+    public UnfinishedReverts Reverts { get; init; } = UnfinishedReverts.None;
+
     private const byte Layout = 1;
 
     // Earlier releases refuse these. They would jump otherwise or not at all, and so would differ from the other members.
@@ -55,13 +57,14 @@ internal readonly record struct StateRecord(
         FeatureLevel = jumps ? Math.Max(FeatureLevel, KeyspaceLimits.HistoryFeatureLevel) : FeatureLevel,
         HasDefaultLimits = jumps,
         CutEarlyMillis = 0,
+        Reverts = UnfinishedReverts.None,
     };
 
     public void Write(ByteWriter target)
     {
         var layout = this switch
         {
-            { HasDefaultLimits: true } or { CutEarlyMillis: > 0 } => LayoutWithLimits,
+            { HasDefaultLimits: true } or { CutEarlyMillis: > 0 } or { Reverts.Ids.Length: > 0 } => LayoutWithLimits,
             { AwaitsJump: true } => JumpsToMicroseconds ? LayoutAwaitingMicroseconds : LayoutAwaitingJump,
             { ClearedAt: > 0 } => LayoutCleared,
             _ => Layout,
@@ -82,6 +85,7 @@ internal readonly record struct StateRecord(
         target.Flag(AwaitsJump);
         target.Flag(HasDefaultLimits);
         target.Varint(CutEarlyMillis);
+        Reverts.Write(target);
     }
 
     public static StateRecord Read(ReadOnlyMemory<byte> bytes)
@@ -102,7 +106,11 @@ internal readonly record struct StateRecord(
             ClearedAt = layout is LayoutCleared or LayoutWithLimits ? source.Varint() : 0,
         };
         if (layout == LayoutWithLimits)
+        {
             record = record with { AwaitsJump = source.Flag(), HasDefaultLimits = source.Flag(), CutEarlyMillis = source.VarintSigned() };
+            record = record with { Reverts = UnfinishedReverts.Read(ref source) };
+        }
+
         source.ExpectEnd();
         return record;
     }

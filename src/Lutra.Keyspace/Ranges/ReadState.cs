@@ -17,9 +17,6 @@ internal readonly struct ReadState(StateRecord state, LogPosition applied, KeyCo
 
     public KeyspaceMeasures Measures => measures;
 
-    /// <summary>The same state for a read whose hold keeps an earlier revision readable.</summary>
-    public ReadState WithFloorAtMost(long floor) => new(state.WithFloorAtMost(floor), applied, counter, pinNewest, measures);
-
     /// <exception cref="LutraException">The revision is compacted or in the future.</exception>
     public DeferredKeys Open(RangeOperation range)
     {

@@ -98,6 +98,8 @@ internal sealed class KeyspaceStore : IDisposable
     /// <inheritdoc cref="StateRecord.CutEarlyMillis"/>
     internal long CutEarlyMillis => Volatile.Read(ref published).State.CutEarlyMillis;
 
+    internal UnfinishedReverts Reverts => Volatile.Read(ref published).State.Reverts;
+
     /// <inheritdoc cref="HeldHistory.KeptFloor"/>
     internal long KeptFloor => held.KeptFloor;
 

@@ -27,17 +27,48 @@ public sealed class FullStoreTests : IDisposable
             [], [.. Enumerable.Range(0, keysAtOnce).Select(_ => Put($"app/{random.NextInt64():x}", valueBytes))], [])).AsTask());
         Assert.Equal(0, node.CompactRevision.Value);
 
-        var request = new RevertRequest(App, good);
-        for (var page = await node.History.RevertPageAsync(request); page.Next is { } next;)
+        await node.History.RevertAsync(new RevertRequest(App, good)).CountAsync();
+        Assert.Equal(before, Assert.Single((await node.RangeAsync(new RangeOperation(App))).KeyValues).Value.ToArray());
+    }
+
+    [Fact]
+    public async Task An_interrupted_revert_is_finished_after_a_restart_and_then_frees_the_store()
+    {
+        RevertRequest request;
+        await using (var node = await StartAsync(quotaBytes: 4 << 20))
         {
-            // The revert's own deletions make history, which the store may cut before the next page.
-            await node.CompactAsync(node.Revision);
-            page = await node.History.RevertPageAsync(request with { Page = next });
+            request = new RevertRequest(App, (await node.PutAsync("app/z", "good")).Revision);
+            await node.PutAsync("app/z", "damaged");
+            await UntilRefusedAsync(() => node.PutAsync(Put($"app/{random.NextInt64():x}", 100_000)).AsTask());
+            request = request with { Until = node.Revision };
+            var first = await node.History.RevertPageAsync(request);
+            Assert.NotNull((await node.History.RevertPageAsync(request with { Page = first.Next })).Next);
         }
 
-        Assert.Equal(before, Assert.Single((await node.RangeAsync(new RangeOperation(App))).KeyValues).Value.ToArray());
-        var again = await Assert.ThrowsAsync<LutraException>(() => node.History.RevertPageAsync(request).AsTask());
-        Assert.Equal(LutraError.Compacted, again.Error);
+        await using var restarted = await StartAsync(quotaBytes: 4 << 20);
+
+        // The write waits for any history that can be cut.
+        var refusal = await Assert.ThrowsAsync<LutraException>(() => restarted.PutAsync(Put("other", 200_000)).AsTask());
+        Assert.Contains("An unfinished undo or revert", refusal.Message, StringComparison.Ordinal);
+        await restarted.History.RevertAsync(request).CountAsync();
+        Assert.Equal("good", Assert.Single((await restarted.RangeAsync(new RangeOperation(App))).KeyValues).Text());
+        await restarted.PutAsync(Put("other", 200_000));
+    }
+
+    [Fact]
+    public async Task An_undo_that_lacks_room_is_not_advised_to_compact()
+    {
+        Revision deleted;
+        await using (var node = await StartAsync())
+        {
+            for (var key = 0; key < 50; key++)
+                await node.PutAsync(Put($"app/{key}", 20_000));
+            deleted = (await node.DeleteAsync(new DeleteOperation(App))).Revision;
+        }
+
+        await using var smaller = await StartAsync(quotaBytes: 512 << 10);
+        var refusal = await Assert.ThrowsAsync<LutraException>(() => smaller.History.UndoPageAsync(new UndoRequest(deleted)).AsTask());
+        Assert.Contains("Nothing was changed. Raise the quota to resume writes. Do not compact", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -89,12 +120,12 @@ public sealed class FullStoreTests : IDisposable
         return new PutOperation(Encoding.UTF8.GetBytes(key), value);
     }
 
-    private async Task<LutraNode> StartAsync()
+    private async Task<LutraNode> StartAsync(int quotaBytes = QuotaBytes)
     {
         var node = await LutraNode.StartAsync(new LutraNodeOptions
         {
             Directory = folder,
-            QuotaBytes = QuotaBytes,
+            QuotaBytes = quotaBytes,
             SegmentSizeBytes = 4 << 20,
             RequestTimeout = TimeSpan.FromMinutes(1),
         });

@@ -68,7 +68,7 @@ public sealed class DefaultLimitsTests
         var state = StateRecord.Initial.Restored(jumps: true) with { AwaitsJump = true, CutEarlyMillis = 300 };
         var bytes = new ByteWriter();
         state.Write(bytes);
-        Assert.Equal("05" + "0100080000000000" + "00" + "01" + "01" + "ac02", Convert.ToHexStringLower(bytes.Written));
+        Assert.Equal("05" + "0100080000000000" + "00" + "01" + "01" + "ac02" + "0000", Convert.ToHexStringLower(bytes.Written));
         Assert.Equal(state, StateRecord.Read(bytes.WrittenMemory));
         Assert.Equal(StateRecord.Initial with { FeatureLevel = 8, AwaitsJump = true }, state.Restored(jumps: false));
     }

@@ -48,7 +48,9 @@ public sealed class CommandTraitsTests
         new(new SetFeatureLevelCommand(1), 1, ""),
         new(new RetiredCommand(), 1, ""),
         new(new WriteCommand(Put) { IsRevert = true }, 8, "full frozen standby"),
-        new(new CompactCommand(new Revision(1)) { IsEarly = true }, 8, "frozen standby", AwaitsHistory),
+        new(new CompactCommand(new Revision(1), CompactionCause.LackOfRoom), 8, "frozen standby", AwaitsHistory),
+        new(new CompactCommand(new Revision(1), CompactionCause.SizeLimit), 8, "frozen standby", AwaitsHistory),
+        new(new RevertProgressCommand(new(1, 2), IsFinished: true), 8, "frozen standby", AwaitsHistory),
         new(new SetFeatureLevelCommand(8) { WithDefaultLimits = true }, 8, "", AwaitsHistory),
 
         new(new GrantLeaseCommand(1, 10), 1, "full frozen standby"),

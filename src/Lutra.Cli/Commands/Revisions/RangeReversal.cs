@@ -14,7 +14,7 @@ internal sealed class RangeReversal : Reversal<KeyRevert>
     public RangeReversal(ILutraHistory history, RevertRequest request) =>
         (this.request, pages) = (request, (isDryRun, cancellationToken) => PagesAsync(history, isDryRun, cancellationToken));
 
-    public RangeReversal(BackupRevert backup) => (request, pages) = (backup.Request, backup.PagesAsync);
+    public RangeReversal(BackupRevert backup) => (request, pages, IsFromBackup) = (backup.Request, backup.PagesAsync, true);
 
     public MachineRevert? Machine { get; init; }
 

@@ -15,6 +15,8 @@ internal abstract class Reversal<T>
 
     protected abstract bool IsRevert { get; }
 
+    protected bool IsFromBackup { get; init; }
+
     protected abstract string Question { get; }
 
     /// <summary>A sentence that says how to go on after an interruption.</summary>
@@ -132,9 +134,14 @@ internal abstract class Reversal<T>
             var (error, reason) = stopped is LutraException known
                 ? (known.Error, known.Message)
                 : (LutraError.OutcomeUnknown, "Interrupted.");
-            var advice = error == LutraError.Compacted
-                ? "The others can only be restored from a backup, with 'lutra revert --from-backup'."
-                : char.ToUpperInvariant(ResumeAdvice[0]) + ResumeAdvice[1..];
+            var advice = error switch
+            {
+                LutraError.Compacted when !IsFromBackup => "The others can be restored from a backup, with 'lutra revert --from-backup'.",
+                LutraError.NoSpace when IsFromBackup =>
+                    "A revert from a backup needs room like any write, but no history in the cluster, so you may compact. "
+                    + $"Without --from-backup, it can write in a full store. To go on, {ResumeAdvice}",
+                _ => char.ToUpperInvariant(ResumeAdvice[0]) + ResumeAdvice[1..],
+            };
             throw new LutraException(
                 error, $"{reason} The {Words.Noun} stopped after {done.Keys} of {Plural.Of(keys, "key")}. {advice}", stopped);
         }

@@ -1,11 +1,14 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
 using Lutra.Abstractions.History;
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.History;
+using Lutra.Keyspace.Layout;
 using Lutra.Keyspace.Model;
 using Lutra.Keyspace.Ranges;
 using Lutra.Keyspace.Reads;
-using Lutra.Node.Api.Host;
 using Lutra.Node.Api.Results;
+using Lutra.Node.Model;
 using Lutra.Recipes.History;
 
 namespace Lutra.Node.Api.Calls;
@@ -30,9 +33,9 @@ internal sealed class CallerHistory(RequestPath path, ILutraClient store, Func<I
         ReadAsync(query.Range, options, (state, _) => new DiffCursor(query, state.Revision, state.Floor), cursor => HandOverAsync(cursor.ToPage(), static each => [each.Before, each.After]), cancellationToken);
 
     // A narrower range must be readable as a whole: else refusals would reveal which keys it has.
-    public ValueTask<HistoryPage<KeyUndo>> UndoPageAsync(UndoRequest request, CancellationToken cancellationToken = default) => WriteAsync(
+    public ValueTask<HistoryPage<KeyUndo>> UndoPageAsync(UndoRequest request, CancellationToken cancellationToken = default) => ReadAsync(
         IsAll(request.Range) ? null : request.Range,
-        request.DryRun ? null : request.Revision,
+        default,
         (state, caller) => new UndoCursor(
             request, state.Revision, state.Floor,
             path.Node.Host.Users.IsRestricted(caller) ? key => CheckUndo(caller, key, request.Revision) : null),
@@ -41,8 +44,9 @@ internal sealed class CallerHistory(RequestPath path, ILutraClient store, Func<I
             var page = cursor.ToPage();
             path.Record?.Add("history", request.Range);
             var steps = RevertStep.LeaveOutMachines(page.Items.Select(static item => item.Step));
+            var id = IdOf(request.Revision.Value - 1, request.Range);
             if (!request.DryRun)
-                await new RevertWriter(store, request.DropEndedLeases).WriteAsync(steps, cancellationToken).ConfigureAwait(false);
+                await WriteAsync(id, steps, isLast: page.Next is null, request.DropEndedLeases, cancellationToken).ConfigureAwait(false);
             var items = page.Items.Zip(
                 steps, static (item, step) => new KeyUndo(item.Change, step.Action) { StateMachine = step.StateMachine });
             var undone = new HistoryPage<KeyUndo>(path.Node.Revision, page.CompactRevision, [.. items], page.Next);
@@ -51,9 +55,9 @@ internal sealed class CallerHistory(RequestPath path, ILutraClient store, Func<I
         cancellationToken);
 
     public ValueTask<HistoryPage<KeyRevert>> RevertPageAsync(
-        RevertRequest request, CancellationToken cancellationToken = default) => WriteAsync(
+        RevertRequest request, CancellationToken cancellationToken = default) => ReadAsync(
         request.Range,
-        request.DryRun ? null : request.To,
+        default,
         (state, caller) =>
         {
             Refusal.ThrowIf(path.Node.Auth.CheckWrite(caller, request.Range));
@@ -63,8 +67,9 @@ internal sealed class CallerHistory(RequestPath path, ILutraClient store, Func<I
         {
             var page = cursor.ToPage();
             var steps = RevertStep.LeaveOutMachines(page.Items);
+            var id = IdOf(request.To.Value, request.Range);
             if (!request.DryRun)
-                await new RevertWriter(store, request.DropEndedLeases).WriteAsync(steps, cancellationToken).ConfigureAwait(false);
+                await WriteAsync(id, steps, isLast: page.Next is null, request.DropEndedLeases, cancellationToken).ConfigureAwait(false);
             var reverted = new HistoryPage<KeyRevert>(
                 page.Revision, page.CompactRevision, [.. steps.Select(static step => step.ToResult())], page.Next);
             return await HandOverAsync(reverted, static each => [each.Difference.Before, each.Difference.After]).ConfigureAwait(false);
@@ -72,6 +77,9 @@ internal sealed class CallerHistory(RequestPath path, ILutraClient store, Func<I
         cancellationToken);
 
     private static KeyValue?[] KeysOf(KeyChange change) => [change.Current, change.Previous];
+
+    private static RevertId IdOf(long revision, KeyRange range) => new(
+        revision, BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData([.. range.From.Span, .. range.End.GetValueOrDefault().Span])));
 
     private static bool IsAll(KeyRange range) => range is { From.IsEmpty: true, End.IsEmpty: true };
 
@@ -98,44 +106,27 @@ internal sealed class CallerHistory(RequestPath path, ILutraClient store, Func<I
             : refusal);
     }
 
-    /// <summary>Runs a page of an undo or a revert.</summary>
-    /// <param name="target">The revision that it names, whose history is held until the last page; null for a dry run.</param>
-    private ValueTask<HistoryPage<TItem>> WriteAsync<TCursor, TItem>(
-        KeyRange? range, Revision? target, Func<ReadState, Caller, TCursor> open, Func<TCursor, ValueTask<HistoryPage<TItem>>> finish,
-        CancellationToken cancellationToken)
-        where TCursor : ResultCursor
+    /// <summary>Writes a page. From the first of several pages to the last, the cluster keeps the history that they need.</summary>
+    private async Task WriteAsync(
+        RevertId revert, RevertStep[] steps, bool isLast, bool dropsEndedLeases, CancellationToken cancellationToken)
     {
-        if (target is not { } named)
-            return ReadAsync(range, default, open, finish, cancellationToken);
-        HistoryHold hold = null!;
-        return ReadAsync(
-            range, default, (state, caller) => open(state.WithFloorAtMost(hold.Floor), caller),
-            async cursor =>
-            {
-                var holds = path.Node.Host.Reverts;
-                holds.Keep(named, hold);
-                HistoryPage<TItem>? page = null;
-                try
-                {
-                    return page = await finish(cursor).ConfigureAwait(false);
-                }
-                finally
-                {
-                    // A page that has failed is asked for again.
-                    if (page is { Next: null })
-                        holds.Release(named);
-                    else
-                        holds.Keep(named, hold);
-                }
-            },
-            cancellationToken, host => hold = host.Reverts.Hold(named));
+        var host = path.Node.Host;
+        if (!isLast && host.Keyspace.FeatureLevel >= Feature.History.Level)
+            await RecordAsync(isFinished: false).ConfigureAwait(false);
+        await new RevertWriter(store, dropsEndedLeases).WriteAsync(steps, cancellationToken).ConfigureAwait(false);
+        if (isLast && host.Keyspace.Reverts.Ids.Contains(revert))
+            await RecordAsync(isFinished: true).ConfigureAwait(false);
+
+        async Task RecordAsync(bool isFinished) =>
+            await host.Writes.Write(new RevertProgressCommand(revert, isFinished), default, Caller.Inside)
+                .WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <param name="range">The keys that the caller must be allowed to read; null: any user may ask.</param>
     /// <param name="finish">Runs while the memory of the page is still reserved.</param>
     private ValueTask<TResult> ReadAsync<TCursor, TResult>(
         KeyRange? range, ReadOptions options, Func<ReadState, Caller, TCursor> open, Func<TCursor, ValueTask<TResult>> finish,
-        CancellationToken cancellationToken, Func<NodeHost, HistoryHold>? hold = null)
+        CancellationToken cancellationToken)
         where TCursor : ResultCursor => path.RunAsync(RequestKind.Read(options), async (host, caller) =>
     {
         if (range is { } asked)
@@ -153,7 +144,7 @@ internal sealed class CallerHistory(RequestPath path, ILutraClient store, Func<I
         if (host.Following.IsReadOnly)
             await host.Following.ConfirmReadAsync(options.Consistency, cancellationToken).ConfigureAwait(false);
 
-        using var reader = new ResultReader(hold?.Invoke(host) ?? host.Keyspace.Hold(), host.Damage, path.Client);
+        using var reader = new ResultReader(host.Keyspace.Hold(), host.Damage, path.Client);
         var state = host.Damage.Read(host.Keyspace, static keyspace => keyspace.BeginRead());
         CheckRead(caller, range);
         var cursor = open(state, caller);

@@ -224,9 +224,6 @@ internal sealed class NodeHost
     public DateTimeOffset? HistoryCutEarly =>
         loop.Replica?.Keyspace.CutEarlyMillis is > 0 and var millis ? DateTimeOffset.FromUnixTimeMilliseconds(millis) : null;
 
-    /// <summary>Only once the node belongs to a cluster.</summary>
-    public RevertHolds Reverts => loop.Replica!.Maintenance.Reverts;
-
     /// <inheritdoc cref="HistoryAges.Limits"/>
     public HistoryLimits HistoryLimits => loop.Replica?.Maintenance.History.Limits ?? HistoryLimits.Of(Options);
 

@@ -31,7 +31,12 @@ internal sealed class DiskSpace(ReplicatedLog log, TableStore tables, IFiles fil
     // What writes must leave free for the log and the memtables.
     private long marginBytes;
 
-    /// <summary>As of the last tick.</summary>
+    // What undos and reverts have taken of the margin since the disk last had room.
+    private long revertedBytes;
+
+    /// <summary>
+    /// The largest size that the disk has reported since the start. In a pool, as of ZFS, it seems to shrink while others fill that.
+    /// </summary>
     public long TotalBytes { get; private set; } = files.Room.TotalBytes;
 
     /// <summary>As of the last tick; null if it is unknown.</summary>
@@ -46,8 +51,16 @@ internal sealed class DiskSpace(ReplicatedLog log, TableStore tables, IFiles fil
     /// <summary>Whether a leader may accept a write of this size that enlarges the store.</summary>
     public bool HasRoomFor(long bytes) => bytes <= roomBytes && !TablesOutOfSpace && HasLogRoomFor(bytes);
 
-    /// <summary>The same for a write of an undo or a revert, which may use half of the margin.</summary>
-    public bool HasRoomForRevert(long bytes) => bytes - (marginBytes / 2) <= roomBytes && !TablesOutOfSpace && HasLogRoomFor(bytes);
+    /// <summary>
+    /// Takes room for a write of an undo or a revert on a full disk. Together they get half of the margin, however far other writes have
+    /// overshot it.
+    /// </summary>
+    public bool TryTakeForRevert(long bytes)
+    {
+        var fits = revertedBytes + bytes <= Math.Min(marginBytes, freeBytes) / 2 && !TablesOutOfSpace && HasLogRoomFor(bytes);
+        revertedBytes += fits ? bytes : 0;
+        return fits;
+    }
 
     /// <summary>Whether a leader may accept any other write of this size.</summary>
     public bool HasLogRoomFor(long bytes) => FitsLog(bytes, ReserveBytes);
@@ -64,9 +77,11 @@ internal sealed class DiskSpace(ReplicatedLog log, TableStore tables, IFiles fil
     public void Check()
     {
         log.RetryRoom();
-        (freeBytes, TotalBytes) = files.Room;
-        marginBytes = Math.Min(tables.FlushBytesMax + logBytes, TotalBytes / FreeShareMax);
+        (freeBytes, var totalBytes) = files.Room;
+        TotalBytes = TotalBytes == DiskRoom.Unknown.TotalBytes ? totalBytes : Math.Max(TotalBytes, totalBytes);
+        marginBytes = Math.Min(tables.FlushBytesMax + logBytes, totalBytes / FreeShareMax);
         roomBytes = freeBytes - tables.MergeRoomBytes - marginBytes;
+        revertedBytes = IsShort ? revertedBytes : 0;
     }
 
     /// <summary>A write of this size was accepted. It needs space in a table, and again while that table is merged.</summary>

@@ -43,8 +43,10 @@ internal sealed class HistorySize(
     public bool MayBeCut => HasLimit && tables.History.OldBytes > 0;
 
     /// <summary>What to add to a refusal for lack of space, if the history is a cause that only the operator can remove.</summary>
-    public string Advice => tables.Sizes is var sizes && sizes.OldBytes <= sizes.TableBytes / 10 ? ""
-        : $" Old versions of keys take {sizes.HistoryBytes >> 20} MiB. To discard them, run 'lutra compact'"
+    public string Advice => keyspace.Reverts.Ids is [.., var revert]
+        ? $" An unfinished undo or revert keeps the history since revision {revert.Revision}. Run it again before you compact."
+        : tables.Sizes is var sizes && sizes.OldBytes <= sizes.TableBytes / 10 ? ""
+        : $" Old versions of keys take {sizes.HistoryBytes >> 20} MiB. If you have nothing to undo, discard them with 'lutra compact'"
             + (ages.Limits.Bytes == 0 ? $", or set {Options.Names[OptionTable.AutoCompactionSize]}." : ".");
 
     private LutraNodeOptions Options => context.Options;
@@ -63,13 +65,13 @@ internal sealed class HistorySize(
 
     // An old estimate lacks only the newest history, so it errs toward keeping more.
     private long RevisionForLimit => tables.History.Bytes > LimitBytes
-        ? Math.Min((long)tables.History.FloorToKeep((long)(LimitBytes * KeptShare)), ages.ProtectedRevision)
+        ? keyspace.Reverts.Limit(Math.Min((long)tables.History.FloorToKeep((long)(LimitBytes * KeptShare)), ages.ProtectedRevision))
         : 0;
 
     // The index of changes does not count. It may be half of what a script with small values has written, which must stay revertible.
     private long RevisionForRoom =>
         tables.History is var history && history.OldBytes - history.ResolutionBytes > MinimumBytes * CutAboveShare
-            ? (long)history.FloorToSpare((long)(MinimumBytes * SparedShare) + history.ResolutionBytes)
+            ? keyspace.Reverts.Limit((long)history.FloorToSpare((long)(MinimumBytes * SparedShare) + history.ResolutionBytes))
             : 0;
 
     // During an upgrade the leader alone decides, as in the earlier release.
@@ -113,7 +115,8 @@ internal sealed class HistorySize(
     {
         CoveragePoints.HistoryCutForRoom.HitIf(isForRoom);
         var waitMillis = offered is null ? RetryMillisMin : Math.Min(2 * retry.WaitMillis, RetryMillisMax);
-        var command = new CompactCommand(upTo) { IsEarly = isForRoom && keyspace.FeatureLevel >= Feature.History.Level };
+        var cause = isForRoom ? CompactionCause.LackOfRoom : CompactionCause.SizeLimit;
+        var command = new CompactCommand(upTo, keyspace.FeatureLevel >= Feature.History.Level ? cause : CompactionCause.Request);
         (offered, retry) = ((command, isForRoom), (nowMillis + waitMillis, waitMillis));
         offer(command);
     }

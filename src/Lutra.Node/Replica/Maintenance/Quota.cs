@@ -26,7 +26,8 @@ internal sealed class Quota(long limitBytes, TableStore tables)
         var fits = sizeBytes + takenBytes + command.Length <= limitBytes;
 
         // An undo may have to write a second copy of everything, because what it restores also stays in the history.
-        var fitsAsRevert = CommandCodec.IsRevert(command.Span) && (sizeBytes + takenBytes + command.Length) / 2 <= limitBytes;
+        var isRevert = CommandCodec.IsRevert(command.Span);
+        var fitsAsRevert = isRevert && (sizeBytes + takenBytes + command.Length) / 2 <= limitBytes;
         if ((fits && refusedBytes == 0) || fitsAsRevert || !Growth.Needs(CommandCodec.Decode(command).Command))
         {
             takenBytes += command.Length;
@@ -43,7 +44,9 @@ internal sealed class Quota(long limitBytes, TableStore tables)
 
         CoveragePoints.WriteRefusedForQuota.Hit();
         refusedBytes = command.Length;
-        return $"The store uses {sizeBytes + takenBytes} bytes, and its quota is {limitBytes}. Nothing was changed. Delete keys and compact, or raise the quota, to resume writes.";
+        var cure = isRevert ? "Raise the quota" : "Delete keys and compact, or raise the quota,";
+        return $"The store uses {sizeBytes + takenBytes} bytes, and its quota is {limitBytes}. Nothing was changed. "
+            + $"{cure} to resume writes.";
     }
 
     public void Tick()

@@ -47,7 +47,6 @@ internal sealed class ReplicaMaintenance : IDisposable
         quotaMeter = new QuotaMeter(replica, storage.Keyspace, raft, Quotas);
         History = new HistoryAges(replica, storage.Keyspace);
         historySize = new HistorySize(replica, raft, storage.Keyspace, History, disk, offer);
-        Reverts = new RevertHolds(storage.Keyspace, context.Clock);
         Space = new SpaceMonitor(
             raft, disk, new Quota(options.QuotaBytes, storage.Tables),
             new PrefixQuotas(Quotas, new GrowthLookups(replica, storage.Keyspace)),
@@ -65,8 +64,6 @@ internal sealed class ReplicaMaintenance : IDisposable
     public QuotaAccounts Quotas { get; }
 
     public HistoryAges History { get; }
-
-    public RevertHolds Reverts { get; }
 
     public CapacityMonitor Capacity { get; }
 
@@ -95,7 +92,6 @@ internal sealed class ReplicaMaintenance : IDisposable
         quotaMeter.Tick();
         History.Tick(disk.TotalBytes);
         historySize.Tick(nowMillis, Space.LacksRoom);
-        Reverts.Tick(nowMillis);
         Capacity.Tick(nowMillis);
         // Both do nothing unless the disk was full.
         storage.Log.RetryRoom();

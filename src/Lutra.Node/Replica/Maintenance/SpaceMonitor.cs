@@ -24,6 +24,8 @@ internal sealed class SpaceMonitor(
     // For how long writes wait for a voter that has just run short and is cutting history.
     private const long HoldMillisMax = 3000;
 
+    private const string RevertAdvice = " Do not compact, which discards the history that an undo or a revert needs.";
+
     private readonly PeerConnections peers = context.Peers;
 
     private readonly SortedDictionary<NodeId, bool> peersWithSpace = [];
@@ -92,28 +94,25 @@ internal sealed class SpaceMonitor(
             // At once, so that a client which was refused finds the alarm at any member.
             if (UpdateQuota())
                 Announce();
-            return refusal is null ? null : Refusal(AwaitsCollection(), refusal);
+            return refusal is null ? null : Refusal(command, AwaitsCollection(), refusal);
         }
         var isRevert = CommandCodec.IsRevert(command.Span);
         var isSmall = isRevert || command.Length <= SmallBytesMax;
         var mayPass = !isMajorityFull || (isSmall && raft.Last.Index.Value - raft.Commit.Value < SmallWritesMax);
-        if (mayPass && isRevert && room.HasRoomForRevert(command.Length) && quota.RefusalOf(command) is null)
-        {
-            room.Take(command.Length);
-            return null;
-        }
         if (mayPass && room.HasLogRoomFor(command.Length) && !Growth.Needs(CommandCodec.Decode(command).Command))
         {
             CoveragePoints.TakenWithoutRoom.Hit();
             return null;
         }
+        if (mayPass && isRevert && quota.RefusalOf(command) is null && room.TryTakeForRevert(command.Length))
+            return null;
         if (!isMajorityFull)
-            return Refusal(AwaitsCollection(), room.RefusalOf(command.Length));
+            return Refusal(command, AwaitsCollection(), room.RefusalOf(command.Length));
         CoveragePoints.MajorityWithoutRoom.Hit();
 
         // The full members collect their own garbage.
         return Refusal(
-            IsShortageRecent && (garbage.CompactRevision > 0 || history.MayBeCut),
+            command, IsShortageRecent && (garbage.CompactRevision > 0 || history.MayBeCut),
             $"The disks of {CountFullVoters()} of {raft.Configuration.Voters.Count} members are full. Nothing was changed. "
                 + $"Free disk space to resume writes; reads still work. {DiskFullException.OtherCauses}");
     }
@@ -162,8 +161,9 @@ internal sealed class SpaceMonitor(
         Announce();
     }
 
-    private ForwardResult Refusal(bool isCollecting, string reason) =>
-        isCollecting ? ForwardResult.Collecting : new ForwardResult(LutraError.NoSpace, reason + history.Advice);
+    private ForwardResult Refusal(ReadOnlyMemory<byte> command, bool isCollecting, string reason) => isCollecting
+        ? ForwardResult.Collecting
+        : new ForwardResult(LutraError.NoSpace, reason + (CommandCodec.IsRevert(command.Span) ? RevertAdvice : history.Advice));
 
     /// <summary>Writes wait once for each shortage, from its first early compaction on. So a disk that stays full stalls no more.</summary>
     private bool AwaitsVoter(ReadOnlyMemory<byte> command)
