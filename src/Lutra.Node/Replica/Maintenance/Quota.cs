@@ -25,9 +25,9 @@ internal sealed class Quota(long limitBytes, TableStore tables)
             return null;
         var fits = sizeBytes + takenBytes + command.Length <= limitBytes;
 
-        // An undo may have to write a second copy of everything, because what it restores also stays in the history.
+        // What a revert deletes or restores also stays in the history, and the deletion of a small key takes as much space as the key.
         var isRevert = CommandCodec.IsRevert(command.Span);
-        var fitsAsRevert = isRevert && (sizeBytes + takenBytes + command.Length) / 2 <= limitBytes;
+        var fitsAsRevert = isRevert && (sizeBytes + takenBytes + command.Length) / 3 <= limitBytes;
         if ((fits && refusedBytes == 0) || fitsAsRevert || !Growth.Needs(CommandCodec.Decode(command).Command))
         {
             takenBytes += command.Length;
