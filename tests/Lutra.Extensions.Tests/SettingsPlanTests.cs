@@ -14,13 +14,15 @@ public sealed class SettingsPlanTests
             node, "\uFEFF{ // mail\r\n\"Mail\": {\"Hosts\": [\"a\", {\"On\": true}], \"V\": 1.10, \"None\": null,}, \"A:B\": 1e3}");
         var read = new ConfigurationBuilder().AddLutra(node, "shop").Build();
         string[] names = ["mail:hosts:0", "Mail:Hosts:1:On", "Mail:V", "Mail:None", "A:B"];
-        Assert.Equal(["a", "true", "1.10", "", "1e3"], names.Select(name => read[name]));
+        Assert.Equal(["a", "true", "1.10", null, "1e3"], names.Select(name => read[name]));
     }
 
     [Theory]
     [InlineData("""{"a": [1, 2], "b": 1}""", """{"a": [1]}""", false, "a/0=1 b=1")]
     [InlineData("""{"a": [{"x": 1, "y": 1}]}""", """{"a": [{"x": 2}]}""", false, "a/0/x=2")]
-    [InlineData("""{"a": [1], "b": [1], "c": 1}""", """{"a": [], "b": null, "c": [2]}""", false, "b= c/0=2")]
+    [InlineData("""{"a": [1], "b": [1], "c": 1}""", """{"a": [], "b": null, "c": [2]}""", false, "a= c/0=2")]
+    [InlineData("""{"a": [], "b": "", "c": 1}""", """{"a": [1], "b": {"x": 1}, "c": {"x": 1}}""", false, "a/0=1 b/x=1 c=1 c/x=1")]
+    [InlineData("""{"a": {"/": 1, "b": 1}}""", """{"a": {"/": null}}""", false, "a= a/b=1")]
     [InlineData("""{"mail:host": 1}""", """{"Mail": {"Host": 2}}""", false, "Mail/Host=2")]
     [InlineData("""{"a": {"404": 1}}""", """{"a": {"500": 1}}""", false, "a/404=1 a/500=1")]
     [InlineData("""{"a": 1, "b": 1}""", """{"a": {"/": 1, "b": 2}}""", true, "a=1 a/b=2")]

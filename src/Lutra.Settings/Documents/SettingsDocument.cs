@@ -6,7 +6,7 @@ namespace Lutra.Settings.Documents;
 /// <param name="Source">See <see cref="SettingsNode.Scalar.Source"/>. A YAML alias has the source of its anchor.</param>
 internal readonly record struct Setting(string Path, string Value, long Line, Range Source);
 
-/// <summary>The keys and values that a file asks for.</summary>
+/// <summary>The keys and values that a file asks for. As in .NET's configuration, an empty list is the empty value.</summary>
 internal sealed class SettingsDocument
 {
     public const int KeysMax = 4096;
@@ -15,7 +15,11 @@ internal sealed class SettingsDocument
     public const int SizeBytesMax = 16 * 1024 * 1024;
 
     private readonly List<Setting> settings = [];
+
+    // These three go by the names in .NET's configuration.
     private readonly HashSet<string> arrays = new(StringComparer.OrdinalIgnoreCase);
+    private readonly HashSet<string> sections = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, Setting> nulls = new(StringComparer.OrdinalIgnoreCase);
     private long sizeBytes;
     private int nodes;
 
@@ -31,6 +35,9 @@ internal sealed class SettingsDocument
     public bool IsEnvironment { get; }
 
     public IReadOnlyList<Setting> Settings => settings;
+
+    /// <summary>The names that are null, and so have no key.</summary>
+    public IEnumerable<Setting> Nulls => nulls.Values;
 
     /// <summary>The size of its paths and values.</summary>
     public long SizeBytes => sizeBytes;
@@ -53,6 +60,19 @@ internal sealed class SettingsDocument
         return arrays.Contains(name);
     }
 
+    /// <summary>Whether the document has an object at this path.</summary>
+    public bool IsSection(string path) => sections.Contains(SettingNames.Configuration(path));
+
+    /// <summary>Whether the document has a null at this path, or above it.</summary>
+    public bool IsNull(string path)
+    {
+        var (name, end) = (SettingNames.Configuration(path), -1);
+        return name.Split(':').Take(SettingsNode.DepthMax + 1).Any(part => nulls.ContainsKey(name[..(end += part.Length + 1)]));
+    }
+
+    private static SettingsNode EmptyIfNull(SettingsNode node) =>
+        node is SettingsNode.Scalar { Text: null } none ? none with { Text = "" } : node;
+
     private void Add(string path, SettingsNode node, int depth)
     {
         SettingsNode.CheckBounds(node.Line, depth, ++nodes);
@@ -60,23 +80,42 @@ internal sealed class SettingsDocument
         if (sizeBytes > SizeBytesMax)
             throw Fault(node.Line, $"the keys and values have more than {SizeBytesMax >> 20} MiB.", LutraError.TooLarge);
 
-        // Removing the last element of a YAML list leaves a null.
-        if (node is SettingsNode.Sequence or SettingsNode.Scalar { Text: null })
-            arrays.Add(SettingNames.Configuration(path));
+        var name = SettingNames.Configuration(path);
         switch (node)
         {
-            case SettingsNode.Scalar when settings.Count == KeysMax:
-                throw Fault(node.Line, $"a document can have at most {KeysMax} keys. Split it by prefix.", LutraError.TooLarge);
-            case SettingsNode.Scalar scalar:
-                settings.Add(new Setting(path, scalar.Text ?? "", node.Line, scalar.Source));
+            case SettingsNode.Scalar { Text: { } text } scalar:
+                AddValue(new Setting(path, text, node.Line, scalar.Source));
+                break;
+            case SettingsNode.Scalar:
+                nulls[name] = new Setting(path, "", node.Line, Source: default);
                 break;
             case SettingsNode.Sequence sequence:
-                for (var index = 0; index < sequence.Items.Count; index++)
-                    Add($"{path}/{index}", sequence.Items[index], depth + 1);
+                arrays.Add(name);
+                AddElements(path, sequence, depth);
                 break;
             case SettingsNode.Mapping mapping:
+                sections.Add(name);
                 AddMembers(path, mapping, depth);
                 break;
+        }
+    }
+
+    private void AddValue(Setting setting) => settings.Add(settings.Count < KeysMax
+        ? setting
+        : throw Fault(setting.Line, $"a document can have at most {KeysMax} keys. Split it by prefix.", LutraError.TooLarge));
+
+    private void AddElements(string path, SettingsNode.Sequence sequence, int depth)
+    {
+        if (sequence.Items.Count == 0)
+            AddValue(new Setting(path, "", sequence.Line, Source: default));
+        foreach (var (index, element) in sequence.Items.Index())
+        {
+            var before = settings.Count;
+            Add($"{path}/{index}", EmptyIfNull(element), depth + 1);
+
+            // Without a key, readers would move the later elements up.
+            if (settings.Count == before)
+                AddValue(new Setting($"{path}/{index}", "", element.Line, Source: default));
         }
     }
 
@@ -88,7 +127,7 @@ internal sealed class SettingsDocument
             if (!lines.TryAdd(name, value.Line))
                 throw Fault(value.Line, $"{SettingNames.Quote(name)} is already set on line {lines[name]}.");
             if (name == SettingsNode.OwnValue && path is not null && value is SettingsNode.Scalar)
-                Add(path, value, depth);
+                Add(path, EmptyIfNull(value), depth);
             else if (name.Contains('/', StringComparison.Ordinal) && !SettingNames.MayHaveSlash(name, depth))
                 throw Fault(value.Line, $"the name {SettingNames.Quote(name)} contains '/', which separates names. Nest or rename it.");
             else if (IsEnvironment)

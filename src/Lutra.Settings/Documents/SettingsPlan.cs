@@ -35,8 +35,10 @@ internal sealed class SettingsPlan
         foreach (var other in stored.Keys.Where(each => !named.Contains(each.Key)))
         {
             // Another spelling of a name, or a leftover of an array, would change what readers make of the document's own settings.
+            // An empty value in the place of a section is the leftover of an empty list.
             var path = stored.PathOf(other);
-            var isReplaced = prunes || names.ContainsKey(SettingNames.Configuration(path));
+            var isReplaced = prunes || names.ContainsKey(SettingNames.Configuration(path)) || document.IsNull(path)
+                || (other.Value.IsEmpty && document.IsSection(path));
             if (document.IsInArray(path) ? other.Lease == 0 || hasWholeLists : other.Lease == 0 && isReplaced)
                 changes.Add(new KeyDifference(other, null));
             else
@@ -64,7 +66,8 @@ internal sealed class SettingsPlan
 
     /// <summary>Whoever writes the plan must first require that this has found no mistake.</summary>
     public ChangeReview Review => field ??= new ChangeReview(ChangeSource.Document, findYamlFault)
-        .Add(ReviewedChange.Of(changes, unchanged, kept) with { Written = written });
+        .Add(ReviewedChange.Of(changes, unchanged, kept) with { Written = written })
+        .AddNulled(changes.Where(each => each.After is null && document.IsNull(stored.PathOf(each.Before!))).Select(each => each.Before!));
 
     /// <summary>Writes the changes as one revision.</summary>
     /// <returns>The prefix after it; null, with nothing written, if a key was changed, created or deleted since it was read.</returns>

@@ -80,6 +80,14 @@ internal sealed class ChangeReview(ChangeSource source, FaultFinder? findYamlFau
         return this;
     }
 
+    /// <summary>Reviews the keys that the nulls of a document delete. Files often have a null in the place of a password.</summary>
+    public ChangeReview AddNulled(IEnumerable<KeyValue> deleted)
+    {
+        foreach (var key in deleted.Select(ReviewedKey.Of).Where(static key => key.Secret is not null))
+            Add(SettingsMistakes.PlainText, key, "is encrypted in the store, and a null would delete it. Leave the null out.");
+        return this;
+    }
+
     /// <summary>For an import, which takes whatever a store can hold as a new key, and so reviews only what it replaces.</summary>
     /// <param name="line">Of the file; 0 if it is not known.</param>
     public void AddReplacement(KeyValue stored, ReadOnlyMemory<byte> value, long line = 0)

@@ -7,11 +7,12 @@ namespace Lutra.Cli.Tests.Editing;
 public sealed class DocumentFileTests
 {
     [Theory]
-    [InlineData("a: no\r\nb: 010 # c\r\nc: 1.10\r\nd: ~\r\ne: 'null'\r\nf: !!str null", "a=no|b=010|c=1.10|d=|e=null|f=null")]
+    [InlineData("a: no\r\nb: 010 # c\r\nc: 1.10\r\nd: ~\r\ne: 'null'\r\nf: !!str null", "a=no|b=010|c=1.10|e=null|f=null")]
     [InlineData("---\na: |\r\n  one\r\n  two\r\nb: [x, {y: z}]\n---\n", "a=one\ntwo\n|b/0=x|b/1/y=z")]
     [InlineData("a: &a {x: 1, y: 1}\nb:\n  <<: [{y: 3}, *a]\n  x: 2", "a/x=1|a/y=1|b/x=2|b/y=3")]
     [InlineData("# c\r\nexport A__B = x y # c\r\n__C=a#b\r\nD= # c\r\nE=$HOME", "A/B=x y|__C=a#b|D=|E=$HOME")]
     [InlineData("A='one \r\n#\\n' # c\nB=\"\\\"\\n\\d\"\nC={\"a\": 1}", "A=one \n#\\n|B=\"\n\\d|C={\"a\": 1}")]
+    [InlineData("a: []\nb:\nc: [~, {x: ~}, y]\nd: {}", "a=|c/0=|c/1=|c/2=y")]
     [InlineData("// c\n{\"a\": 1}", "a=1")]
     [InlineData("# nothing", "")]
     public void Values_stay_as_they_are_spelled(string text, string expected) =>

@@ -29,7 +29,7 @@ internal sealed partial class SettingsSource
         }
 
         this.format = format ?? DocumentFile.FormatOf(path, utf8);
-        Settings = DocumentFile.Parse(path, utf8, text => DocumentFile.Read(text, this.format)).Settings;
+        Settings = WithNulls(DocumentFile.Parse(path, utf8, text => DocumentFile.Read(text, this.format)));
     }
 
     public IReadOnlyList<Setting> Settings { get; }
@@ -52,7 +52,7 @@ internal sealed partial class SettingsSource
 
         var replaced = OffsetEncoding.GetBytes(result.Append(text[copied..]).ToString());
         var expected = Settings.Select(each => (each.Path, values.GetValueOrDefault(each.Source, each.Value)));
-        return DocumentFile.Read(replaced, format).Settings.Select(each => (each.Path, each.Value)).SequenceEqual(expected)
+        return WithNulls(DocumentFile.Read(replaced, format)).Select(each => (each.Path, each.Value)).SequenceEqual(expected)
             ? [.. encoding.Preamble, .. Transcode(replaced, TextFormat.Utf8, encoding)]
             : throw new LutraException(
                 LutraError.InvalidArgument, "Replacing these values would change other settings. Write each as one quoted string.");
@@ -74,6 +74,9 @@ internal sealed partial class SettingsSource
 
         bool SharesValue(Setting other) => other.Source.Equals(setting.Source);
     }
+
+    // A password that begins with # reads as a null.
+    private static Setting[] WithNulls(SettingsDocument document) => [.. document.Settings, .. document.Nulls];
 
     // People put a space after the # of a comment.
     [GeneratedRegex(@"[:=-][ \t]+[#&](?=\S)")]
