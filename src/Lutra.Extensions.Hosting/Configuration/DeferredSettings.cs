@@ -15,7 +15,8 @@ internal sealed class DeferredSettings : IDisposable
         configuration.AddConfiguration(place);
     }
 
-    public void ReadFrom(ILutraClient store) => place.AddLutra(store, prefix, options);
+    public void ReadFrom(ILutraClient store) =>
+        place.Sources.Add(new LutraConfigurationSource(_ => store, OwnsStore: false, prefix, options) { AwaitsHost = true });
 
     public void Dispose() => place.Dispose();
 }

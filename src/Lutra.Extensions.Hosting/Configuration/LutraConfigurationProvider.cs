@@ -17,6 +17,9 @@ namespace Lutra.Extensions.Hosting.Configuration;
 /// </summary>
 internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDisposable
 {
+    // The combinations of this many other providers are tried, which are 63.
+    private const int PartnersMax = 6;
+
     private static readonly TimeSpan LeavingTimeout = TimeSpan.FromSeconds(3);
 
     private readonly LutraConfigurationSource source;
@@ -31,20 +34,23 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
     private readonly FailureReporter reporter;
     private readonly Attempts loads;
     private readonly CancellationTokenSource ending = new();
-    private readonly Lock gate = new();
+
+    // Guards the state of this provider until it has a trial, whose gate then takes over.
+    private readonly Lock ownGate = new();
 
     // What the host can start with if its options refuse the newest settings, the best first.
     private readonly List<SettingsVersion> spares = [];
+
+    // The reports that wait for a log. Its lock guards both fields.
+    private readonly Queue<LutraFailureReport> unlogged = [];
+    private Action<LutraFailureReport>? log;
 
     // Decrypting takes milliseconds, so a change of one key does not repeat it for the others.
     private Dictionary<string, string> decrypted = [];
     private SettingsVersion? newest;
     private SettingsVersion? refusedElsewhere;
-    private OptionsTrial? trial;
+    private volatile OptionsTrial? trial;
     private volatile bool isNewestRefused;
-
-    // That of the host, once there is one.
-    private volatile ILogger? logger;
     private bool hasBegun;
     private Task reporting = Task.CompletedTask;
 
@@ -52,6 +58,7 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
     {
         (this.source, options, prefix) = (source, source.Options, source.Folder);
         secrets = new SecretKeyRing(options.SecretKeyFiles, $"{nameof(LutraConfigurationOptions)}.{nameof(options.SecretKeyFiles)}");
+        log = source.AwaitsHost ? null : ClientFailures.WriteToStandardError;
         Store = source.Open(Log);
         mayBeginEmpty = isDevelopment || Store is IEmbeddedStore;
         reader = new SettingsReader(Store, prefix);
@@ -109,12 +116,20 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
     /// <exception cref="LutraException">The options refuse required settings, and there are no earlier ones to start with.</exception>
     public void Guard(OptionsTrial given, IHostApplicationLifetime? lifetime, ILogger? hostLogger)
     {
-        if (Interlocked.CompareExchange(ref trial, given, null) is not null)
+        if (trial is not null)
             return;
-        logger = hostLogger;
+        lock (ownGate)
+        {
+            if (trial is not null)
+                return;
+            trial = given;
+        }
+
+        LogTo(hostLogger is null ? ClientFailures.WriteToStandardError : hostLogger.Report);
         Change(() =>
         {
-            var refusal = newest is null ? null : Adopt(newest, isFirst: true);
+            given.Providers.Add(this);
+            var refusal = newest is null ? null : Record(TryPublish(newest, isFirst: true));
             if (refusal is not null && !spares.Exists(spare => TryPublish(spare, isFirst: true) is null))
             {
                 if (!options.Optional && newest!.Variables.Count > 0)
@@ -143,7 +158,7 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
         if (settings.Revision < newest?.Revision && settings.Revision >= previous)
             return settings.Revision <= Published?.Revision ? Judge(settings, isFirst, out _) : TryPublish(settings, isFirst);
         newest = settings;
-        return trial is null && refusedElsewhere?.IsSameAs(settings) == true ? null : Adopt(settings, isFirst);
+        return trial is null && refusedElsewhere?.IsSameAs(settings) == true ? null : AdoptNewest();
     });
 
     /// <summary>Tries refused settings again, because a change of another provider may have made them fit.</summary>
@@ -151,7 +166,7 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
     {
         if (isNewestRefused && Follows)
         {
-            Change(() => isNewestRefused ? Adopt(newest!, isFirst: Published is null) : null);
+            Change(() => isNewestRefused ? AdoptNewest() : null);
             rollout?.Wake();
         }
     }
@@ -161,6 +176,7 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
     {
         Stop();
         loads.Dispose();
+        LogTo(log ?? ClientFailures.WriteToStandardError);
         if (source.OwnsStore)
             Blocking.Run(Store.DisposeAsync);
     }
@@ -236,30 +252,75 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
     private LutraException? Change(Func<LutraException?> change)
     {
         LutraException? refusal;
-        bool hasChanged;
-        lock (gate)
+        LutraConfigurationProvider[] changed;
+        using (EnterGate())
         {
-            var before = Data;
+            var before = (trial?.Providers ?? []).Union([this]).Select(each => (Provider: each, each.Data)).ToArray();
             refusal = change();
-            hasChanged = before.Count != Data.Count || !Data.All(before.Contains);
+            changed = [.. before.Where(each => !each.Provider.Shows(each.Data)).Select(each => each.Provider)];
         }
 
-        try
+        foreach (var provider in changed)
         {
-            if (hasChanged)
-                OnReload();
-        }
-        catch (AggregateException)
-        {
-            // A listener failed. Later changes must still arrive.
+            try
+            {
+                provider.OnReload();
+            }
+            catch (AggregateException)
+            {
+                // A listener failed. Later changes must still arrive.
+            }
         }
 
         return refusal;
     }
 
-    private LutraException? Adopt(SettingsVersion settings, bool isFirst)
+    private Lock.Scope EnterGate()
     {
-        var refusal = TryPublish(settings, isFirst);
+        if (trial is null)
+        {
+            var own = ownGate.EnterScope();
+            if (trial is null)
+                return own;
+            own.Dispose();
+        }
+
+        return trial.Gate.EnterScope();
+    }
+
+    private bool Shows(IDictionary<string, string?> data) => data == Data || (data.Count == Data.Count && Data.All(data.Contains));
+
+    /// <summary>Publishes the newest settings, if need be together with those that other providers have had refused.</summary>
+    private LutraException? AdoptNewest()
+    {
+        var refusal = TryPublish(newest!, isFirst: Published is null);
+        if (refusal is null || CandidateOfNewest() is not { } own || trial is null)
+            return Record(refusal);
+
+        List<OptionsTrial.Candidate[]> groups = [[own]];
+        var waiting = trial.Providers.Where(each => each != this && each.isNewestRefused && !each.ending.IsCancellationRequested);
+        foreach (var partner in waiting.Select(each => each.CandidateOfNewest()).OfType<OptionsTrial.Candidate>().Take(PartnersMax))
+            groups.AddRange(groups.ConvertAll<OptionsTrial.Candidate[]>(group => [.. group, partner]));
+        if (groups.Skip(1).FirstOrDefault(trial.Accepts) is not { } fitting)
+            return Record(refusal);
+
+        // Nothing slow may come between these, because readers take no lock.
+        foreach (var candidate in fitting)
+            candidate.Owner.Data = candidate.Settings;
+        foreach (var provider in fitting.Select(candidate => candidate.Owner))
+        {
+            provider.Record(provider.TryPublish(provider.newest!, isFirst: false));
+            provider.rollout?.Wake();
+        }
+
+        return null;
+    }
+
+    private OptionsTrial.Candidate? CandidateOfNewest() => Prepare(newest!, out var data) is null ? new(this, data) : null;
+
+    /// <summary>Notes and reports the verdict on the newest settings.</summary>
+    private LutraException? Record(LutraException? refusal)
+    {
         isNewestRefused = refusal is not null;
         if (refusal is null)
             loads.Succeeded();
@@ -281,27 +342,28 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
     /// <param name="isFirst">Whether the application has yet to see settings. They are then compared with none, and with spares.</param>
     private LutraException? Judge(SettingsVersion settings, bool isFirst, out Dictionary<string, string?> data)
     {
-        data = [];
-        if (settings.Variables.Count == 0 && !options.Optional)
-            return new(LutraError.KeyNotFound, $"The prefix '{prefix}' has no settings.");
-        if (!TryDecrypt(settings, out data, out var undecryptable))
-            return undecryptable;
-        if (trial is null || (!isFirst && data.Count == Data.Count && data.All(Data.Contains)))
+        if (Prepare(settings, out data) is { } unusable)
+            return unusable;
+        if (trial is null || (!isFirst && Shows(data)))
             return null;
 
         List<Dictionary<string, string?>> before = [isFirst ? [] : new(Data, StringComparer.OrdinalIgnoreCase)];
         foreach (var spare in spares.Skip(spares.IndexOf(settings) + 1))
         {
-            if (TryDecrypt(spare, out var earlier, out _))
+            if (Prepare(spare, out var earlier) is null)
                 before.Add(earlier);
         }
 
         return trial.FaultOf(this, data, [.. before], isRunning: !isFirst) is { } fault ? new(LutraError.InvalidArgument, fault) : null;
     }
 
-    private bool TryDecrypt(SettingsVersion settings, out Dictionary<string, string?> data, out LutraException? undecryptable)
+    /// <summary>Decrypts settings, and gives them their names in the configuration.</summary>
+    /// <returns>Why no options could use them, or null.</returns>
+    private LutraException? Prepare(SettingsVersion settings, out Dictionary<string, string?> data)
     {
-        (data, undecryptable) = (new(StringComparer.OrdinalIgnoreCase), null);
+        data = new(StringComparer.OrdinalIgnoreCase);
+        if (settings.Variables.Count == 0 && !options.Optional)
+            return new(LutraError.KeyNotFound, $"The prefix '{prefix}' has no settings.");
         try
         {
             Dictionary<string, string> texts = [];
@@ -312,13 +374,12 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
             }
 
             decrypted = texts;
+            return null;
         }
-        catch (LutraException failure)
+        catch (LutraException undecryptable)
         {
-            undecryptable = failure;
+            return undecryptable;
         }
-
-        return undecryptable is null;
     }
 
     private LutraException CannotStart(LutraException refusal, string remedy) =>
@@ -328,10 +389,26 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
 
     private void Log(LutraFailureReport report)
     {
-        if (logger is null)
-            ClientFailures.WriteToStandardError(report);
-        else
-            logger.Report(report);
+        lock (unlogged)
+        {
+            if (log is null)
+            {
+                unlogged.Enqueue(report);
+                return;
+            }
+        }
+
+        log(report);
+    }
+
+    private void LogTo(Action<LutraFailureReport> destination)
+    {
+        lock (unlogged)
+        {
+            log = destination;
+            while (unlogged.TryDequeue(out var report))
+                Boundary.Unowned.Run(() => destination(report));
+        }
     }
 
     private void Report(LutraFailureReport report)

@@ -9,6 +9,9 @@ internal sealed record LutraConfigurationSource(
     Func<Action<LutraFailureReport>, ILutraClient> Open, bool OwnsStore, string Prefix, LutraConfigurationOptions Options)
     : IConfigurationSource
 {
+    /// <summary>Whether a host is certain to come, so that reports can wait for its log.</summary>
+    public bool AwaitsHost { get; init; }
+
     /// <summary>The prefix with a separator at its end, so that <c>shop</c> excludes <c>shop2/</c>.</summary>
     public string Folder => Prefix is [.., var last] && char.IsLetterOrDigit(last) ? $"{Prefix}/" : Prefix;
 

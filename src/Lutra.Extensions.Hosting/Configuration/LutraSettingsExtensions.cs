@@ -32,7 +32,7 @@ public static class LutraSettingsExtensions
         {
             var client = settingsOf(builder.Configuration).ToOptions();
             builder.Configuration.Add(new LutraConfigurationSource(
-                log => new LutraClient(client with { OnFailureReport = log }), OwnsStore: true, prefix, options));
+                log => new LutraClient(client with { OnFailureReport = log }), OwnsStore: true, prefix, options) { AwaitsHost = true });
         }
         else
         {

@@ -37,6 +37,7 @@ public sealed class RegisteredStoreTests(RunningStore running) : IClassFixture<R
         builder.Services.AddOptions<Mail>().Bind(builder.Configuration);
         using var host = builder.Build();
         await host.StartAsync();
+        await Poll.UntilAsync(() => log.Lines.Any(line => line.Contains("'shop/' has no settings", StringComparison.Ordinal)));
 
         var store = host.Services.GetRequiredService<ILutraClient>();
         await store.Transaction().Then(Do.Put("shop/Port", "25"), Do.Put("shop/Host", "stored"), Do.Put("shop/Note", "")).RunAsync();
@@ -47,6 +48,17 @@ public sealed class RegisteredStoreTests(RunningStore running) : IClassFixture<R
         await Poll.UntilAsync(() => log.Lines.Any(line => line.Contains("'Port' cannot be bound", StringComparison.Ordinal)));
         Assert.Equal("25", builder.Configuration["Port"]);
         await host.StopAsync();
+    }
+
+    [Fact]
+    public void A_report_from_before_the_host_is_built_goes_to_its_log()
+    {
+        var builder = Hosts.Create(("Lutra:Endpoints", $"127.0.0.1:{LoopbackPorts.Next()}"), ("Lutra:Timeout", "100ms"));
+        builder.AddLutraClient("Lutra").AddLutraSettings("shop/", new LutraConfigurationOptions { Optional = true });
+        var log = new ListLoggerProvider();
+        builder.Logging.AddProvider(log);
+        using var host = builder.Build();
+        Assert.Single(log.Lines, line => line.StartsWith("Lutra.Settings: The optional settings of 'shop/'", StringComparison.Ordinal));
     }
 
     [Fact]

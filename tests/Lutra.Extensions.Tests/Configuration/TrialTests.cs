@@ -57,6 +57,60 @@ public sealed class TrialTests(RunningStore running)
         await UntilLoggedAsync("are current again");
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Refused_changes_of_two_prefixes_are_taken_once_they_fit_together(bool hasBrokenThird)
+    {
+        await store.PutAsync($"{prefix}a/Pool/Min", "10");
+        await store.PutAsync($"{prefix}b/Pool/Port", "1");
+        await store.PutAsync($"{prefix}c/Pool/Max", "20");
+        var builder = Builder($"{prefix}a/", $"{prefix}b/", $"{prefix}c/");
+        builder.Services.AddOptions<Pool>().BindConfiguration("Pool").Validate(pool => pool.Max == 2 * pool.Min);
+        using var host = builder.Build();
+        var pools = host.Services.GetRequiredService<IOptionsMonitor<Pool>>();
+        Assert.Equal(10, pools.CurrentValue.Min);
+        if (hasBrokenThird)
+        {
+            await store.PutAsync($"{prefix}b/Pool/Port", "1,000");
+            await UntilLoggedAsync("'Pool:Port' cannot be bound");
+        }
+
+        await store.PutAsync($"{prefix}a/Pool/Min", "30");
+        await UntilLoggedAsync("'Pool:Min' fails");
+        await store.PutAsync($"{prefix}c/Pool/Max", "50");
+        await UntilLoggedAsync("'Pool:Max' fails");
+        Assert.Equal(("10", "20"), (builder.Configuration["Pool:Min"], builder.Configuration["Pool:Max"]));
+
+        await store.PutAsync($"{prefix}c/Pool/Max", "60");
+        await UntilLoggedAsync("a/' are current again");
+        await UntilLoggedAsync("c/' are current again");
+        await Poll.UntilAsync(() => pools.CurrentValue is { Min: 30, Max: 60, Port: 1 });
+    }
+
+    [Fact]
+    public async Task Changes_of_two_prefixes_that_are_each_valid_alone_are_not_both_taken()
+    {
+        await store.Transaction().Then(Do.Put($"{prefix}a/Pool/Min", "10"), Do.Put($"{prefix}b/Pool/Max", "100")).RunAsync();
+        var builder = Builder($"{prefix}a/", $"{prefix}b/");
+
+        // If the two trials can run at once, they meet here. Each validates its settings twice.
+        using var meeting = new Barrier(2);
+        var waits = 0;
+        builder.Services.AddOptions<Pool>().BindConfiguration("Pool").Validate(pool =>
+        {
+            if (pool is { Min: 50, Max: 100 } or { Min: 10, Max: 20 } && Interlocked.Increment(ref waits) <= 4)
+                meeting.SignalAndWait(TimeSpan.FromMilliseconds(500));
+            return pool.Min < pool.Max;
+        });
+        using var host = builder.Build();
+        await store.Transaction().Then(Do.Put($"{prefix}a/Pool/Min", "50"), Do.Put($"{prefix}b/Pool/Max", "20")).RunAsync();
+        await Poll.UntilAsync(() => TookBoth() || log.Lines.Any(line => line.Contains("fails the validation", StringComparison.Ordinal)));
+        Assert.False(TookBoth());
+
+        bool TookBoth() => (builder.Configuration["Pool:Min"], builder.Configuration["Pool:Max"]) is ("50", "20");
+    }
+
     [Fact]
     public async Task A_host_whose_container_does_not_list_its_services_starts_and_is_told()
     {
