@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections;
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
@@ -20,36 +21,36 @@ internal sealed class UnknownMembers
     private readonly Dictionary<object, JsonNode> instances = new(ReferenceEqualityComparer.Instance);
 
     // By the objects of the original.
-    private readonly Dictionary<JsonNode, Member[]> unknown = [];
+    private readonly Dictionary<JsonNode, List<Member>> unknown = [];
     private readonly ReadOnlyMemory<byte> stored;
+    private readonly JsonElement old;
     private readonly JsonTypeInfo root;
     private readonly JsonNode? original;
 
     // A member of an element whose list has come back with another length, as a set can.
     private string? unplaced;
 
-    private UnknownMembers(ReadOnlyMemory<byte> stored, object? value, byte[] written, JsonTypeInfo root)
+    private UnknownMembers(ReadOnlyMemory<byte> stored, JsonElement old, object? value, byte[] written, JsonTypeInfo root)
     {
-        (this.stored, this.root) = (stored, root);
+        (this.stored, this.old, this.root) = (stored, old, root);
         original = Parse(written, value);
         foreach (var (node, instance) in objects)
             instances.TryAdd(instance, node);
-        NoteUnknown(JsonElement.Parse(stored.Span, SyntaxOf(root)), original, root);
+        NoteUnknown(old, original, root);
     }
 
     /// <summary>Notes the objects of a value that has just been read, before an update changes them.</summary>
     /// <param name="write">Returns that value as its type writes it.</param>
     /// <returns>Null if the type knows all members.</returns>
     public static UnknownMembers? Of(ReadOnlyMemory<byte> stored, object? value, Func<byte[]> write, JsonTypeInfo type) =>
-        type.Kind == JsonTypeInfoKind.None || FirstIn(JsonElement.Parse(stored.Span, SyntaxOf(type)), type) is null
-            ? null
-            : new(stored, value, write(), type);
+        type.Kind != JsonTypeInfoKind.None && JsonElement.Parse(stored.Span, SyntaxOf(type)) is var old && FirstIn(old, type) is not null
+            ? new(stored, old, value, write(), type)
+            : null;
 
     /// <exception cref="JsonException">The update replaces an inner object that has such members.</exception>
     public byte[] KeepIn(byte[] updated, object? value)
     {
         var (options, syntax) = (root.Options, SyntaxOf(root));
-        var old = JsonElement.Parse(stored.Span, syntax);
         if (original is null || Parse(updated, value) is not { } merged)
             return updated;
         if (unplaced is not null)
@@ -61,7 +62,7 @@ internal sealed class UnknownMembers
         foreach (var (now, was) in predecessors)
         {
             foreach (var member in was is null ? [] : unknown.GetValueOrDefault(was, []))
-                now.TryAdd(member.Name, JsonNode.Parse(member.Value.GetRawText()));
+                now.TryAdd(member.Name, NodeOf(member.Value));
         }
 
         var bytes = new ArrayBufferWriter<byte>();
@@ -70,6 +71,13 @@ internal sealed class UnknownMembers
         return JsonElement.DeepEquals(old, JsonElement.Parse(bytes.WrittenSpan, syntax)) ? stored.ToArray() : bytes.WrittenSpan.ToArray();
     }
 
+    private static JsonNode? NodeOf(JsonElement value) => value.ValueKind switch
+    {
+        JsonValueKind.Object => JsonObject.Create(value),
+        JsonValueKind.Array => JsonArray.Create(value),
+        _ => JsonValue.Create(value),
+    };
+
     private static JsonDocumentOptions SyntaxOf(JsonTypeInfo type) =>
         new() { MaxDepth = type.Options.MaxDepth, AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
 
@@ -77,10 +85,11 @@ internal sealed class UnknownMembers
     private Dictionary<JsonObject, JsonNode?> PredecessorsOf(JsonNode updated)
     {
         var oldRoot = objects.GetValueOrDefault(original!);
-        var keepsRoot = PartsOf(updated).Any(part => ReferenceEquals(objects.GetValueOrDefault(part), oldRoot));
         Dictionary<JsonObject, JsonNode?> found = [];
         Visit(updated, original);
         return found;
+
+        bool KeepsRoot() => PartsOf(updated).Any(part => ReferenceEquals(objects.GetValueOrDefault(part), oldRoot));
 
         // The occupant had the same place, below the predecessor of the parent.
         void Visit(JsonNode? now, JsonNode? occupant)
@@ -98,7 +107,7 @@ internal sealed class UnknownMembers
                 {
                     IEnumerable => occupant,
                     { } instance when instances.TryGetValue(instance, out var same) => same,
-                    _ when now == updated && !keepsRoot => TypeOf(now) == TypeOf(original!) ? original : null,
+                    _ when now == updated && !KeepsRoot() => TypeOf(now) == TypeOf(original!) ? original : null,
                     null or ValueType when JsonNode.DeepEquals(now, occupant) => occupant,
                     _ => null,
                 };
@@ -159,11 +168,13 @@ internal sealed class UnknownMembers
         }
         else if (node is JsonObject map && stored.ValueKind == JsonValueKind.Object)
         {
-            var members = MembersOf(stored, type).ToLookup(member => member.IsKnown);
-            if (members.Contains(false))
-                unknown[map] = [.. members[false]];
-            foreach (var member in members[true])
-                NoteUnknown(member.Value, map[member.Name], member.Type);
+            foreach (var member in MembersOf(stored, type))
+            {
+                if (!member.IsKnown)
+                    (CollectionsMarshal.GetValueRefOrAddDefault(unknown, map, out _) ??= []).Add(member);
+                else if (member.Type is not null)
+                    NoteUnknown(member.Value, map[member.Name], member.Type);
+            }
         }
     }
 
