@@ -15,13 +15,14 @@ using Shop;
 
 var builder = WebApplication.CreateSlimBuilder(args);
 builder.AddLutraNode();
+builder.AddLutraJson(ShopJson.Default.Options);
 builder.AddLutraSettings("settings/", new LutraConfigurationOptions
 {
     Optional = true,
     Rollout = "rollouts/shop/",
     FallbackFile = builder.Configuration["Lutra:Directory"] is { } directory ? Path.Combine(directory, "settings.json") : null,
 });
-builder.Services.AddLutraHybridCache(options => options.JsonSerializerOptions = ShopJson.Default.Options);
+builder.Services.AddLutraHybridCache();
 builder.Services.AddLutraOutputCache();
 builder.Services.AddLeaderService<Reporting>("leaders/reporting");
 builder.Services.AddScheduledJob<Closing>("jobs/closing", "@daily");
@@ -38,13 +39,13 @@ app.MapHealthChecks("/ready");
 app.MapGet("/limit", (IOptionsMonitor<ShopOptions> shop) => $"{shop.CurrentValue.MaxPrice}");
 
 // Every replica has all products in memory. The routes await the view, so that the app listens even while there is no majority.
-Task<LiveView<Product>> products = store.ViewJsonAsync("products/", ShopJson.Default.Product).AsTask();
+Task<LiveView<Product>> products = store.ViewJsonAsync<Product>("products/").AsTask();
 app.MapGet("/products", async () => (await products).Snapshot);
 app.MapPut("/products/{name}", async (string name, decimal price, IOptionsMonitor<ShopOptions> shop, CancellationToken aborted) =>
 {
     if (price > shop.CurrentValue.MaxPrice)
         return "too dear";
-    var written = await store.PutJsonAsync($"products/{name}", new Product(price), ShopJson.Default.Product, aborted);
+    var written = await store.PutJsonAsync($"products/{name}", new Product(price), aborted);
     await (await products).WaitForAsync(written.Revision, aborted);
     return $"revision {written.Revision}";
 });

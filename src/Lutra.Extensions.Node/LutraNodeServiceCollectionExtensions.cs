@@ -60,7 +60,7 @@ public static class LutraNodeServiceCollectionExtensions
             var hosted = new HostedNode(
                 settings, provider.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance,
                 provider.GetService<IHostApplicationLifetime>(), provider.GetTime());
-            ApplicationPrefix.Choose(hosted.Node, settings.Prefix);
+            ApplicationPrefix.Choose(provider.WithJson(hosted.Node), settings.Prefix);
             provider.GetRequiredService<NodeLog>().Enqueue = (write, length) => hosted.Node.Lifecycle.LogQueue.Add(write, length);
             provider.GetRequiredService<NodeWarnings>().Of = store => ReferenceEquals(store, hosted.Node) ? hosted.Warnings : [];
             return hosted;

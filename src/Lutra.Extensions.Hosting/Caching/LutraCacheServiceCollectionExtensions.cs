@@ -45,7 +45,7 @@ public static class LutraCacheServiceCollectionExtensions
         return services.Replace(ServiceDescriptor.Singleton<HybridCache>(provider =>
         {
             var options = provider.GetRequiredService<IOptions<LutraHybridCacheOptions>>().Value;
-            var serializers = new CacheSerializers(provider, options.JsonSerializerOptions);
+            var serializers = new CacheSerializers(provider, options.JsonSerializerOptions, provider.GetStore(options.Store));
             var standard = provider.GetRequiredService<IOptions<HybridCacheOptions>>().Value;
             var connection = provider.GetRequiredService<CacheConnections>().To(options.Store);
             return new LutraHybridCache(connection, options.PrefixIn(provider), options, standard, serializers, provider.GetTime());

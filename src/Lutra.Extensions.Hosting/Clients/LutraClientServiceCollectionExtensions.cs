@@ -80,9 +80,11 @@ public static class LutraClientServiceCollectionExtensions
             throw new InvalidOperationException($"Lutra client '{name}': {days}");
     }
 
-    private static LutraClient Create(IServiceProvider provider, string name)
+    private static ILutraClient Create(IServiceProvider provider, string name)
     {
         var options = SettingsOf(provider, name).ToOptions();
-        return new(provider.GetService<ILogger<LutraClient>>() is { } logger ? options with { OnFailureReport = logger.Report } : options);
+        if (provider.GetService<ILogger<LutraClient>>() is { } logger)
+            options = options with { OnFailureReport = logger.Report };
+        return provider.WithJson(new LutraClient(options));
     }
 }

@@ -8,59 +8,63 @@ using Lutra.Recipes.Json;
 namespace Lutra;
 
 /// <summary>
-/// Values as JSON, by reflection. Names are written as declared and read in any case, and public fields are included.
-/// For other options, trimming or NativeAOT, use the overloads with a <see cref="JsonTypeInfo{T}"/>.
+/// Values as JSON, with the options of their client, or else by reflection. Names are read in any case, and public fields are included.
 /// </summary>
 public static class JsonExtensions
 {
     internal const string NeedsReflection = "JSON without a JsonTypeInfo uses reflection. Pass one from a JsonSerializerContext.";
 
-    /// <inheritdoc cref="ValueExtensions.Json{T}(KeyValue, JsonTypeInfo{T})"/>
+    /// <summary>
+    /// Sets the options for the JSON calls, views and caches of a client or node. Call it before the first of them. In a host, call
+    /// <c>AddLutraJson</c> instead.
+    /// </summary>
+    /// <param name="options">They are copied. Trimmed and NativeAOT programs pass those of a source-generated context.</param>
+    public static void UseJson(this ILutraClient client, JsonSerializerOptions options) => new JsonContracts(options).ChooseFor(client);
+
+    /// <summary>How this client maps a type. Pass it to <c>Do.PutJson</c> and <c>KeyValue.Json</c>, which know no client.</summary>
+    /// <exception cref="InvalidOperationException">Reflection is disabled, and the client's options have no metadata.</exception>
+    public static JsonTypeInfo<T> JsonTypeOf<T>(this ILutraClient client) => JsonContracts.Of(client).ForReading<T>();
+
+    /// <summary>Deserializes the value from JSON with the default options. For a client's, pass <see cref="JsonTypeOf"/>.</summary>
+    /// <inheritdoc cref="ValueExtensions.Json{T}(KeyValue, JsonTypeInfo{T})" path="/exception"/>
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
     public static T Json<T>(this KeyValue found)
-        where T : notnull => found.Json(TypeOf<T>());
+        where T : notnull => found.Json(JsonContracts.Default.ForReading<T>());
 
     /// <summary>Reads a value from JSON, or null if the key does not exist.</summary>
     /// <exception cref="JsonException">The value is not valid for the type.</exception>
     /// <exception cref="LutraException">The store is unavailable, or refuses the read.</exception>
-    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
     public static ValueTask<T?> GetJsonAsync<T>(this ILutraClient client, string key, CancellationToken cancellationToken = default)
-        where T : class => client.GetJsonAsync(key, TypeOf<T>(), default(ReadOptions), cancellationToken);
+        where T : class => client.GetJsonAsync(key, client.JsonTypeOf<T>(), default(ReadOptions), cancellationToken);
 
     /// <summary>Stores a value as JSON.</summary>
     /// <inheritdoc cref="ILutraClient.PutAsync"/>
-    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
     public static ValueTask<PutResult> PutJsonAsync<T>(
         this ILutraClient client, string key, T value, CancellationToken cancellationToken = default) =>
-        client.PutAsync(Do.PutJson(key, value), default, cancellationToken);
+        client.PutAsync(Do.PutJson(key, value, JsonContracts.Of(client).ForWriting<T>()), default, cancellationToken);
 
     /// <summary>Stores a value as JSON, in a key that the store deletes after a time to live.</summary>
     /// <inheritdoc cref="ILutraClient.PutExpiringAsync"/>
-    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
     public static ValueTask<PutResult> PutJsonAsync<T>(
         this ILutraClient client, string key, T value, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
-        client.PutExpiringAsync(Do.PutJson(key, value), timeToLive, default, cancellationToken);
+        client.PutExpiringAsync(Do.PutJson(key, value, JsonContracts.Of(client).ForWriting<T>()), timeToLive, default, cancellationToken);
 
     /// <inheritdoc cref="UpdateExtensions.UpdateAsync(ILutraClient, string, Func{string, string}, CancellationToken)"/>
-    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
     public static ValueTask<T?> UpdateJsonAsync<T>(
         this ILutraClient client, string key, Func<T?, T?> update, CancellationToken cancellationToken = default)
-        where T : class => client.UpdateJsonAsync(key, update, TypeOf<T>(), cancellationToken);
+        where T : class => client.UpdateJsonAsync(key, update, client.JsonTypeOf<T>(), cancellationToken);
 
     /// <inheritdoc cref="UpdateExtensions.UpdateAsync(ILutraClient, string, Func{string, string}, CancellationToken)"/>
-    [OverloadResolutionPriority(-1), RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
+    [OverloadResolutionPriority(-1)]
     public static ValueTask<T?> UpdateJsonAsync<T>(
         this ILutraClient client, string key, Func<T?, Task<T?>> update, CancellationToken cancellationToken = default)
-        where T : class => client.UpdateJsonAsync(key, update, TypeOf<T>(), cancellationToken);
+        where T : class => client.UpdateJsonAsync(key, update, client.JsonTypeOf<T>(), cancellationToken);
 
     /// <inheritdoc cref="UpdateExtensions.UpdateAsync(ILutraClient, string, Func{string, string}, CancellationToken)"/>
-    [OverloadResolutionPriority(-1), RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
+    [OverloadResolutionPriority(-1)]
     public static ValueTask<T?> UpdateJsonAsync<T>(
         this ILutraClient client, string key, Func<T?, CancellationToken, Task<T?>> update, CancellationToken cancellationToken = default)
-        where T : class => client.UpdateJsonAsync(key, update, TypeOf<T>(), cancellationToken);
-
-    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
-    internal static JsonTypeInfo<T> TypeOf<T>() => ReflectedJson.ForReading<T>();
+        where T : class => client.UpdateJsonAsync(key, update, client.JsonTypeOf<T>(), cancellationToken);
 }
 
 /// <summary>Numbers and other value types as JSON. Constraints cannot tell overloads of one class apart.</summary>
@@ -73,9 +77,8 @@ public static class JsonValueTypeExtensions
         (await client.GetAsync(key, default(ReadOptions), cancellationToken).ConfigureAwait(false))?.Json(type);
 
     /// <inheritdoc cref="JsonExtensions.GetJsonAsync"/>
-    [RequiresUnreferencedCode(JsonExtensions.NeedsReflection), RequiresDynamicCode(JsonExtensions.NeedsReflection)]
     public static ValueTask<T?> GetJsonAsync<T>(this ILutraClient client, string key, CancellationToken cancellationToken = default)
-        where T : struct => client.GetJsonAsync(key, JsonExtensions.TypeOf<T>(), cancellationToken);
+        where T : struct => client.GetJsonAsync(key, client.JsonTypeOf<T>(), cancellationToken);
 
     /// <param name="update">Gets the type's default, such as 0, if the key does not exist. May be called several times.</param>
     /// <inheritdoc cref="UpdateExtensions.UpdateAsync(ILutraClient, string, Func{string, string}, CancellationToken)"/>
@@ -95,8 +98,7 @@ public static class JsonValueTypeExtensions
     }
 
     /// <inheritdoc cref="UpdateJsonAsync{T}(ILutraClient, string, Func{T, T}, JsonTypeInfo{T}, CancellationToken)"/>
-    [RequiresUnreferencedCode(JsonExtensions.NeedsReflection), RequiresDynamicCode(JsonExtensions.NeedsReflection)]
     public static ValueTask<T> UpdateJsonAsync<T>(
         this ILutraClient client, string key, Func<T, T> update, CancellationToken cancellationToken = default)
-        where T : struct => client.UpdateJsonAsync(key, update, JsonExtensions.TypeOf<T>(), cancellationToken);
+        where T : struct => client.UpdateJsonAsync(key, update, client.JsonTypeOf<T>(), cancellationToken);
 }

@@ -23,10 +23,11 @@ public static class Do
     public static PutOperation PutJson<T>(string key, T value, JsonTypeInfo<T> type, long lease = 0) =>
         Put(key, LosslessJson.Write(value, type), lease);
 
-    /// <inheritdoc cref="PutJson{T}(string, T, JsonTypeInfo{T}, long)"/>
+    /// <summary>Writes a value as JSON with the default options. For a client's, pass <see cref="JsonExtensions.JsonTypeOf"/>.</summary>
+    /// <inheritdoc cref="Put(string, string, long)"/>
     [RequiresUnreferencedCode(JsonExtensions.NeedsReflection), RequiresDynamicCode(JsonExtensions.NeedsReflection)]
     public static PutOperation PutJson<T>(string key, T value, long lease = 0) =>
-        PutJson(key, value, ReflectedJson.ForWriting<T>(), lease);
+        PutJson(key, value, JsonContracts.Default.ForWriting<T>(), lease);
 
     /// <summary>Reads a key.</summary>
     public static RangeOperation Get(string key) => new(KeyRange.Single(Encoding.UTF8.GetBytes(key)));

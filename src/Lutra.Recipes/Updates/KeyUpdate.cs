@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -13,15 +12,13 @@ namespace Lutra;
 /// </summary>
 public sealed class KeyUpdate
 {
+    private readonly ILutraClient client;
     private readonly TimeSpan? timeToLive;
     private Dictionary<string, UpdatedValue>? values;
     private Dictionary<(string Key, Type Type), (ReadOnlyMemory<byte> Bytes, UnknownMembers? Unknown)>? readAsJson;
 
-    internal KeyUpdate(Dictionary<string, UpdatedValue> values, TimeSpan? timeToLive)
-    {
-        this.values = values;
-        this.timeToLive = timeToLive;
-    }
+    internal KeyUpdate(ILutraClient client, Dictionary<string, UpdatedValue> values, TimeSpan? timeToLive) =>
+        (this.client, this.values, this.timeToLive) = (client, values, timeToLive);
 
     /// <summary>Whether a key exists.</summary>
     public bool Exists(string key) => ValueOf(key).Bytes is not null;
@@ -45,8 +42,7 @@ public sealed class KeyUpdate
     }
 
     /// <inheritdoc cref="GetJson{T}(string, JsonTypeInfo{T})"/>
-    [RequiresUnreferencedCode(JsonExtensions.NeedsReflection), RequiresDynamicCode(JsonExtensions.NeedsReflection)]
-    public T? GetJson<T>(string key) => GetJson(key, JsonExtensions.TypeOf<T>());
+    public T? GetJson<T>(string key) => GetJson(key, client.JsonTypeOf<T>());
 
     /// <summary>Writes a key. An existing key keeps its lease, and so its expiry.</summary>
     public void Put(string key, string value) => Write(key, Encoding.UTF8.GetBytes(value));
@@ -71,8 +67,7 @@ public sealed class KeyUpdate
     }
 
     /// <inheritdoc cref="PutJson{T}(string, T, JsonTypeInfo{T})"/>
-    [RequiresUnreferencedCode(JsonExtensions.NeedsReflection), RequiresDynamicCode(JsonExtensions.NeedsReflection)]
-    public void PutJson<T>(string key, T value) => PutJson(key, value, JsonExtensions.TypeOf<T>());
+    public void PutJson<T>(string key, T value) => PutJson(key, value, client.JsonTypeOf<T>());
 
     /// <summary>Deletes a key, and returns whether it existed.</summary>
     public bool Delete(string key)

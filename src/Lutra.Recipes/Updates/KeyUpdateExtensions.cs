@@ -47,7 +47,7 @@ public static class KeyUpdateExtensions
         // Checked here, because an error in a shared commit would also fail the other callers.
         if (timeToLive is { } time)
             ExpiringPut.SecondsOf(time);
-        var call = new UpdateCall(keys, values => update(values), cancellationToken) { TimeToLive = timeToLive };
+        var call = new UpdateCall(keys, values => update(values), cancellationToken) { Client = client, TimeToLive = timeToLive };
         SharedUpdates.Of(client).Add(call);
         return (T)(await call.Result.WaitAsync(cancellationToken).ConfigureAwait(false))!;
     }

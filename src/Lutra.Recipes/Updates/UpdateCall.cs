@@ -25,6 +25,8 @@ internal sealed class UpdateCall
 
     public string[] Keys { get; }
 
+    public required ILutraClient Client { get; init; }
+
     /// <summary>For the keys that it creates.</summary>
     public TimeSpan? TimeToLive { get; init; }
 
@@ -37,7 +39,7 @@ internal sealed class UpdateCall
     public long Run(Dictionary<string, UpdatedValue> values)
     {
         var own = Keys.ToDictionary(key => key, key => values[key]);
-        var update = new KeyUpdate(own, TimeToLive);
+        var update = new KeyUpdate(Client, own, TimeToLive);
         (isInFunction, thrown) = (true, null);
         try
         {

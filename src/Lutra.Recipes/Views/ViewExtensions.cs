@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Lutra;
@@ -40,8 +39,7 @@ public static class ViewExtensions
         where T : notnull => client.ViewAsync(prefix, found => found.Json(type), cancellationToken);
 
     /// <inheritdoc cref="ViewAsync{T}(ILutraClient, string, Func{KeyValue, T}, CancellationToken)"/>
-    [RequiresUnreferencedCode(JsonExtensions.NeedsReflection), RequiresDynamicCode(JsonExtensions.NeedsReflection)]
     public static ValueTask<LiveView<T>> ViewJsonAsync<T>(
         this ILutraClient client, string prefix, CancellationToken cancellationToken = default)
-        where T : notnull => client.ViewJsonAsync(prefix, JsonExtensions.TypeOf<T>(), cancellationToken);
+        where T : notnull => client.ViewJsonAsync(prefix, client.JsonTypeOf<T>(), cancellationToken);
 }

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.ComponentModel;
-using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text;
@@ -14,7 +13,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Lutra.Extensions.Hosting.Caching.Hybrid;
 
 /// <summary>Chooses the serializer of a type: one among the services, or else text and bytes as they are, and JSON for the rest.</summary>
-internal sealed class CacheSerializers(IServiceProvider services, JsonSerializerOptions? json)
+internal sealed class CacheSerializers(IServiceProvider services, JsonSerializerOptions? json, ILutraClient store)
 {
     private readonly ConcurrentDictionary<Type, object> known = new();
 
@@ -24,17 +23,6 @@ internal sealed class CacheSerializers(IServiceProvider services, JsonSerializer
     /// <summary>Whether callers may share one instance of a type. Otherwise each gets a copy.</summary>
     public static bool IsImmutable<T>() => typeof(T) == typeof(string) || !RuntimeHelpers.IsReferenceOrContainsReferences<T>()
         || (typeof(T).IsSealed && typeof(T).GetCustomAttribute<ImmutableObjectAttribute>() is { Immutable: true });
-
-    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Trimmed programs disable reflection by default.")]
-    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "The same.")]
-    private static JsonTypeInfo<T> Reflecting<T>() => JsonSerializer.IsReflectionEnabledByDefault
-        ? ReflectedJson.ForWriting<T>()
-        : throw new InvalidOperationException(
-            $"Caching {typeof(T)} needs JSON metadata. Set {nameof(LutraHybridCacheOptions.JsonSerializerOptions)} to a context's.");
-
-    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "It resolves nothing if reflection is disabled.")]
-    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "The same.")]
-    private static IJsonTypeInfoResolver? DefaultResolver() => JsonSerializerOptions.Default.TypeInfoResolver;
 
     // AddHybridCache, which a library may call too, registers defaults. They turn null text into empty text, and know other JSON options.
     private static bool IsOwn(object service) => service.GetType().Namespace != "Microsoft.Extensions.Caching.Hybrid.Internal";
@@ -52,18 +40,12 @@ internal sealed class CacheSerializers(IServiceProvider services, JsonSerializer
         }
 
         var options = json ?? Registered(typeof(IHybridCacheSerializer<T>)) ?? Registered(typeof(IHybridCacheSerializer<>));
-        if (options is null)
-            return new Json<T>(new(Reflecting<T>));
-        options = new(options);
-        options.MakeReadOnly();
-        return new Json<T>(new(options.GetTypeInfo<T>));
+        var contracts = options is null ? JsonContracts.Of(store) : new(options);
+        return new Json<T>(new(contracts.ForWriting<T>));
     }
 
     // Microsoft's cache takes its JSON options from keyed services.
-    private JsonSerializerOptions? Registered(Type key) =>
-        (services as IKeyedServiceProvider)?.GetKeyedService<JsonSerializerOptions>(key) is { } found
-            ? new(found) { TypeInfoResolver = found.TypeInfoResolver ?? DefaultResolver() }
-            : null;
+    private JsonSerializerOptions? Registered(Type key) => (services as IKeyedServiceProvider)?.GetKeyedService<JsonSerializerOptions>(key);
 
     // A byte comes first, which tells null from an empty value, and both from JSON.
     private sealed class Plain : IHybridCacheSerializer<string?>, IHybridCacheSerializer<byte[]?>

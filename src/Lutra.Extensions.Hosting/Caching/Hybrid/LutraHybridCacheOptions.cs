@@ -48,8 +48,8 @@ public sealed class LutraHybridCacheOptions
     public long? StoreBytes { get; set; }
 
     /// <summary>
-    /// For types without an <see cref="IHybridCacheSerializer{T}"/> among the services. Trimmed and NativeAOT programs pass the options of
-    /// a source-generated context. Default: <see cref="JsonSerializerOptions.Default"/>, with public fields.
+    /// For types without an <see cref="IHybridCacheSerializer{T}"/> among the services. Default: the options of the store, which
+    /// <c>AddLutraJson</c> sets.
     /// </summary>
     public JsonSerializerOptions? JsonSerializerOptions { get; set; }
 
