@@ -190,7 +190,7 @@ public sealed class DailyWorkTests : IAsyncLifetime
     {
         await cluster.Client.PutAsync("staging/admins/0", "former");
         await OpenFolderAsync("staging/");
-        await ImportAsync([.. Encoding.Unicode.Preamble, .. Encoding.Unicode.GetBytes("""{"admins": []}""")], "Delete 1 key in staging/");
+        await ImportAsync([.. Encoding.Unicode.Preamble, .. Encoding.Unicode.GetBytes("""{"admins":null}""")], "Delete 1 key in staging/");
         Assert.Equal(2, await CountAsync("staging/"));
 
         await ImportAsync("""{"a": 1, "A": 2}"""u8.ToArray(), "lutra apply would refuse");
