@@ -13,6 +13,7 @@ return args switch
 {
     ["commit", ..] => await CommitBench.RunAsync(),
     ["caches", ..] => await CacheBench.RunAsync(),
+    ["json", ..] => JsonBench.Run(),
     ["rest", var lutra] => await RestBench.RunAsync(lutra),
     ["lock", var lutra] => await LockBench.RunAsync(lutra),
     ["idle", var lutra] => await IdleBench.RunAsync(lutra),
@@ -44,7 +45,7 @@ return args switch
 static int Usage()
 {
     Console.Error.WriteLine("bench/run compare | kubernetes etcd | kubernetes lutra | recovery | scale | backup | noisy-neighbours | "
-        + "peers | growth | width | aged | cold | access-log | slow | "
+        + "peers | growth | width | aged | cold | access-log | slow | json | "
         + "follow lag | follow cost | follow large | follow back | commit | caches | rest | lock | idle | watchers | leases | users");
     return 2;
 }
