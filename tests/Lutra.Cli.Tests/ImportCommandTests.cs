@@ -83,6 +83,60 @@ public sealed class ImportCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>,
     }
 
     [Theory]
+    [InlineData(0, 3600, "", 4, 0)]
+    [InlineData(0, 3600, "--only-missing", 0, 0)]
+    [InlineData(0, 3600, "--overwrite", 0, 3600)]
+    [InlineData(3600, 3600, "", 0, 3600)]
+    [InlineData(3600, 7200, "--overwrite", 4, 3600)]
+    [InlineData(3600, 0, "--overwrite", 4, 3600)]
+    public async Task Another_expiry_counts_like_another_value(int stored, int wanted, string options, int exit, int afterwards)
+    {
+        await ImportAsync(0, Expiring("v", stored));
+        var said = await ImportAsync(exit, Expiring("v", wanted), options);
+        Assert.Equal((afterwards, exit == 4), (await TtlAsync(), said.Contains("'a'", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData("v", 0, 3600)]
+    [InlineData("v", 3600, 0)]
+    [InlineData("v", 3600, 7200)]
+    [InlineData("other", 3600, 7200)]
+    public async Task Of_a_key_that_a_file_has_twice_the_last_expiry_counts(string value, int first, int last)
+    {
+        for (var run = 0; run < 2; run++)
+        {
+            await ImportAsync(0, $"{Expiring(value, first)}\n{Expiring("v", last)}");
+            Assert.Equal(("a=v", last), (await ContentAsync(), await TtlAsync()));
+        }
+    }
+
+    [Fact]
+    public async Task Values_of_etcd_that_are_all_empty_must_be_written_out()
+    {
+        var refusal = await ImportAsync(2, """{"kvs":[{"key":"YQ=="}]}""");
+        Assert.Contains("""jq '.kvs[].value = ""'""", refusal, StringComparison.Ordinal);
+        await ImportAsync(0, """{"kvs":[{"key":"YQ==","value":""}]}""");
+        Assert.Equal("a=", await ContentAsync());
+    }
+
+    [Fact]
+    public async Task Every_key_that_is_left_out_is_named()
+    {
+        string[] names = [.. Enumerable.Range(0, 30).Select(number => $"jobs/{number}/abc")];
+        await Node.GrantLeaseAsync(3600, 0xabc);
+        foreach (var name in names)
+            await Node.PutAsync(Do.Put(name, "old", 0xabc));
+        string[] said =
+        [
+            (await CommandRun.OfAsync(["export", file, "-s", served.Address, "--timeout", "60"])).Errors,
+            $"{await CommandRun.OfAsync(["cp", "jobs/", "copy/", "--yes", "-s", served.Address, "--timeout", "60"])}",
+            await ImportAsync(4, Lines([.. names.Select(name => $"{name}=new")]), "--overwrite"),
+            await ImportAsync(4, string.Concat(names.Select(name => $$"""{"key":"{{name}}","value":"","lease":7}"""))),
+        ];
+        Assert.All(said, text => Assert.All(names, name => Assert.Contains($"'{name}'", text, StringComparison.Ordinal)));
+    }
+
+    [Theory]
     [InlineData("other", 0, 3)]
     [InlineData("k500", 0, 12)]
     [InlineData("other", 3600, 21)]
@@ -200,7 +254,7 @@ public sealed class ImportCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>,
     {
         const string OfConsul = """
             [{"key":"a/.lock","flags":3304740253564472344,"value":""},{"key":"b/.lock","flags":16210313421097356768,"value":"e30="},
-             {"key":"c/.lock","flags":42,"value":"Yg=="}]
+             {"key":"c/.lock","flags":3304740253564472345,"value":"Yg=="}]
             """;
         Assert.Contains("left out: 'a/.lock', 'b/.lock'.", await ImportAsync(0, OfConsul), StringComparison.Ordinal);
         await ImportAsync(0, """{"kvs":[{"key":"eC9h","value":"Yg==","lease":10}]}""");
@@ -219,6 +273,11 @@ public sealed class ImportCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>,
 
     private static string Lines(params string[] pairs) =>
         string.Join('\n', pairs.Select(pair => pair.Split('=', 2)).Select(pair => $$"""{"key":"{{pair[0]}}","value":"{{pair[1]}}"}"""));
+
+    private static string Expiring(string value, int ttl) => $$"""{"key":"a","value":"{{value}}","ttl":{{ttl}}}""";
+
+    private async Task<long> TtlAsync() =>
+        (await Node.GetAsync("a"))!.Lease is not 0 and var lease ? (await Node.LeaseAsync(lease)).GrantedTtlSeconds : 0;
 
     private async Task<string> ContentAsync() =>
         string.Join(' ', await Node.ListAsync("").Select(key => $"{key.KeyText()}={key.Text()}").ToListAsync());

@@ -11,17 +11,16 @@ public sealed class ImportReaderTests
     [InlineData(new byte[] { 0x61 }, new byte[] { 0x62 }, "{\"key\":\"a\",\"value\":\"b\"}")]
     [InlineData(new byte[] { 0xff }, new byte[] { }, "{\"key_base64\":\"/w==\",\"value\":\"\"}")]
     [InlineData(new byte[] { 0x61, 0x0a }, new byte[] { 0xc3, 0xa4 }, "{\"key\":\"a\\n\",\"value\":\"ä\"}")]
-    public void Any_bytes_survive_writing_and_reading_a_line(byte[] key, byte[] value, string line)
+    public async Task Any_bytes_survive_writing_and_reading_a_line(byte[] key, byte[] value, string line)
     {
         var written = ExportLine.Write(new KeyValue(key, value, new Revision(2), new Revision(2), 1));
         Assert.Equal($"{line}\n", Encoding.UTF8.GetString(written.Span));
-        var read = ImportReader.ReadSingle(line);
+        var read = (await new ImportReader(new MemoryStream(written.ToArray())).ReadAsync(TestContext.Current.CancellationToken))!.Put;
         Assert.Equal(key, read.Key.ToArray());
         Assert.Equal(value, read.Value.ToArray());
     }
 
     [Theory]
-    [InlineData("", "empty")]
     [InlineData("{", "not valid JSON")]
     [InlineData("{\"key\":\"a\",\"v\\ud800\":\"b\"}", "not valid JSON")]
     [InlineData("""{"key":"a","flags":0,"value":"b!"}""", "Consul")]
@@ -40,8 +39,11 @@ public sealed class ImportReaderTests
     [InlineData("{\"key\":\"a\",\"value_base64\":\"*\"}", "base64")]
     [InlineData("{\"key\":\"a!\",\"mod_revision\":2}", "base64, as in JSON of etcd")]
     [InlineData("{\"key\":\"\\ud800\",\"value\":\"b\"}", "UTF-8")]
-    public void An_invalid_line_is_an_error_with_the_reason(string line, string why) =>
-        Assert.Contains(why, Assert.Throws<FormatException>(() => ImportReader.ReadSingle(line)).Message, StringComparison.Ordinal);
+    public async Task An_invalid_line_is_an_error_with_the_reason(string line, string why)
+    {
+        var refusal = await Assert.ThrowsAsync<ImportException>(() => ReadAsync(Encoding.UTF8.GetBytes(line)));
+        Assert.Contains(why, refusal.Message, StringComparison.Ordinal);
+    }
 
     [Theory]
     [InlineData("{\"key\":\"a\",\"value\":\"1\"}\n\n{\"key\":\"b\",\"value\":\"2\"}", "a=1@1 b=2@3")]

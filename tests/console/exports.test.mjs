@@ -35,6 +35,16 @@ test('a plan skips equal values, guards each write, and spares leased keys', () 
   assert.deepEqual([names(puts), names(deletions)], [['old@2', 'new@0'], ['extra@3']]);
 });
 
+test('another expiry counts like another value', () => {
+  const outcome = (had, ...ttls) => {
+    const stored = [{ ...pair('a'), revision: 1, isLeased: had > 0, ttl: had }];
+    const { puts, leased } = planImport(stored, ttls.map(ttl => ({ ...pair('a'), ttl })));
+    return leased.length > 0 ? 'named' : puts[0]?.ttl ?? 'equal';
+  };
+  assert.deepEqual([outcome(0, 60), outcome(0, 60, 0), outcome(60, 60), outcome(60, 90), outcome(60, 0)],
+    [60, 'equal', 'equal', 'named', 'named']);
+});
+
 test('batches keep the order, and the limits on keys and bytes', () => {
   const writes = (length, bytes) => Array.from({ length }, (_, at) => ({ key: encode(`k${at}`), after: new Uint8Array(bytes) }));
   assert.deepEqual(batchesOf(writes(5000, 1), 1e6).map(batch => batch.length), [4096, 904]);

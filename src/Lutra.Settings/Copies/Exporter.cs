@@ -59,11 +59,12 @@ internal sealed class Exporter(
         (await store.RangeAsync(new RangeOperation(KeyRange.Single(key.Key), KeysOnly: true), default, cancellationToken))
         .KeyValues.FirstOrDefault()?.Lease ?? 0;
 
-    private static async Task<long?> FindTtlSecondsAsync(ILutraClient store, long lease, CancellationToken cancellationToken)
+    /// <returns>The time that was granted to a lease; 0 for none, and null if it has ended.</returns>
+    public static async Task<long?> FindTtlSecondsAsync(ILutraClient store, long lease, CancellationToken cancellationToken)
     {
         try
         {
-            return (await store.LeaseAsync(lease, withKeys: false, cancellationToken)).GrantedTtlSeconds;
+            return lease == 0 ? 0 : (await store.LeaseAsync(lease, withKeys: false, cancellationToken)).GrantedTtlSeconds;
         }
         catch (LutraException gone) when (gone.Error == LutraError.LeaseNotFound)
         {

@@ -18,8 +18,8 @@ internal sealed record ImportLine(PutOperation Put, long Line, long? TtlSeconds,
 internal sealed class ImportEntry(long line, bool isEtcd)
 {
     // LockFlagValue and SemaphoreFlagValue of Consul's API.
-    private const double ConsulLock = 3304740253564472344;
-    private const double ConsulSemaphore = 16210313421097356768;
+    private const ulong ConsulLock = 3304740253564472344;
+    private const ulong ConsulSemaphore = 16210313421097356768;
 
     // etcd's limit, which is also ours.
     private const long TtlSecondsMax = 9_000_000_000;
@@ -109,9 +109,7 @@ internal sealed class ImportEntry(long line, bool isEtcd)
                 break;
             case "flags" when reader.TokenType == JsonTokenType.Number:
                 hasFlags = true;
-
-                // jq and JavaScript round them to doubles.
-                isLock = reader.TryGetDouble(out var flags) && flags is ConsulLock or ConsulSemaphore;
+                isLock = reader.TryGetUInt64(out var flags) && flags is ConsulLock or ConsulSemaphore;
                 break;
             case "namespace" or "partition":
                 // Consul Enterprise adds these.

@@ -41,7 +41,7 @@ internal sealed class ImportReader(Stream input, long line = 1)
     // Where the last response begins, if it was cut off at a limit. Earlier ones may be pages that it continues.
     private long? partialLine;
 
-    // etcd omits empty values, so each entry of its output with --keys-only is valid.
+    // etcd omits empty values, so a file without any value has two readings: its values are empty, or it was written with --keys-only.
     private bool hasKeys;
     private bool hasValues;
 
@@ -91,9 +91,15 @@ internal sealed class ImportReader(Stream input, long line = 1)
                 + "for base64, that of jq -c '.[] | {key, value_base64: .value}'. Omit '.[] |' unless the file is an array");
         }
 
-        return hasKeys && !hasValues
-            ? throw new ImportException(firstLine, "no key has a value, as in a listing of keys only. Export them with their values")
-            : null;
+        if (hasKeys && !hasValues)
+        {
+            throw new ImportException(
+                firstLine,
+                "no key has a value, so it may be a listing of keys only. Export them with their values. "
+                + "If those are all empty, import the output of jq '.kvs[].value = \"\"'");
+        }
+
+        return null;
     }
 
     private ImportLine? Parse()
@@ -212,23 +218,6 @@ internal sealed class ImportReader(Stream input, long line = 1)
         catch (InvalidDataException)
         {
             throw new ImportException(line, "the compressed data is corrupt");
-        }
-    }
-
-    /// <summary>Reads a text that contains a single key and value.</summary>
-    /// <exception cref="FormatException">It does not.</exception>
-    public static PutOperation ReadSingle(string text)
-    {
-        try
-        {
-            var strict = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-            var reader = new ImportReader(new MemoryStream(strict.GetBytes(text)));
-            var found = reader.ReadAsync(CancellationToken.None).AsTask().GetAwaiter().GetResult() ?? throw new FormatException("it is empty");
-            return reader.ReadAsync(CancellationToken.None).AsTask().GetAwaiter().GetResult() is null ? found.Put : throw new FormatException("it has more than one key");
-        }
-        catch (Exception fault) when (fault is ImportException or EncoderFallbackException)
-        {
-            throw new FormatException(fault is ImportException ? fault.Message : "it is not valid Unicode", fault);
         }
     }
 }

@@ -2,10 +2,12 @@ using System.Text;
 
 namespace Lutra.Settings.Documents;
 
-/// <summary>Counts any number of keys, and remembers the first ones for a message.</summary>
-internal sealed class KeyNames
+/// <summary>Counts keys, and remembers their names for a message.</summary>
+/// <param name="namedMax">Further keys are only counted.</param>
+internal sealed class KeyNames(int namedMax = int.MaxValue)
 {
-    private const int NamedMax = 20;
+    /// <summary>Enough for a message that only gives examples.</summary>
+    public const int Few = 20;
 
     private readonly List<string> named = [];
 
@@ -13,11 +15,11 @@ internal sealed class KeyNames
 
     public void Add(ReadOnlySpan<byte> key)
     {
-        if (++Count <= NamedMax)
+        if (++Count <= namedMax)
             named.Add(SettingNames.Quote(Encoding.UTF8.GetString(key)));
     }
 
     /// <returns>Null without a key.</returns>
     public string? Sentence(string beginning) =>
-        Count == 0 ? null : $"{beginning}: {string.Join(", ", named)}{(Count > NamedMax ? $" and {Count - NamedMax} more" : "")}.";
+        Count == 0 ? null : $"{beginning}: {string.Join(", ", named)}{(Count > namedMax ? $" and {Count - namedMax} more" : "")}.";
 }

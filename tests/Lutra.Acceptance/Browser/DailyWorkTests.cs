@@ -223,6 +223,8 @@ public sealed class DailyWorkTests : IAsyncLifetime
         await cluster.Client.PutAsync(Do.Put("staging/session", "ann", 0xabc));
         await OpenFolderAsync("staging/");
         var file = await (await Page.RunAndWaitForDownloadAsync(() => console.ClickAsync("Export"))).PathAsync();
+        await Expect(Page.Locator("dialog")).ToContainTextAsync("left out: 'staging/job/abc'");
+        await console.ClickAsync("OK");
         var lines = await File.ReadAllTextAsync(file);
         var (_, exported) = await LutraProcess.RunAsync("export", "-s", cluster.Endpoints, "--prefix=staging/");
         Assert.Equal(lines, exported[..(exported.LastIndexOf('}') + 2)]);
@@ -230,6 +232,17 @@ public sealed class DailyWorkTests : IAsyncLifetime
         await cluster.Client.RevokeLeaseAsync(0xabc);
         await ImportAsync(lines);
         Assert.Equal(600, (await cluster.Client.LeaseAsync((await cluster.Client.GetAsync("staging/session"))!.Lease)).GrantedTtlSeconds);
+        await ChooseAsync(Encoding.UTF8.GetBytes(lines));
+        await Expect(console.Text("The folder already matches a.json.")).ToBeVisibleAsync();
+        await ChooseAsync("""
+            {"key":"staging/host","value":"blue","ttl":900}
+            {"key":"staging/session","value":"ann","ttl":900}
+            """u8.ToArray());
+        await Expect(Page.Locator("dialog")).ToContainTextAsync("value and expiry: staging/session.");
+        await Expect(Page.Locator("dialog")).ToContainTextAsync("Permanent keys will expire: staging/host.");
+        await console.ClickAsync("Save");
+        await Expect(Page.Locator("dialog")).ToBeHiddenAsync();
+        Assert.NotEqual(0, (await cluster.Client.GetAsync("staging/host"))!.Lease);
         await ImportAsync("""{"header":{"cluster_id":1,"revision":2},"kvs":[{"key":"c3RhZ2luZy9h","value":"Yg=="}],"count":1}""");
         await ImportAsync("""{"keys": [{"key": "c", "value": "d"}]}""");
         Assert.Equal(

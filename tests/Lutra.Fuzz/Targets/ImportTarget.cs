@@ -17,12 +17,24 @@ internal sealed class ImportTarget : FuzzTarget
 
     public override void Parse(byte[] input)
     {
-        var line = Bed(() => Encoding.UTF8.GetString(input));
-        var put = ImportReader.ReadSingle(line);
-        var written = ExportLine.Write(new KeyValue(put.Key, put.Value, default, default, 1));
-        var again = ImportReader.ReadSingle(Encoding.UTF8.GetString(written.Span));
+        if (ReadFirst(input) is not { } put)
+            return;
+        var again = ReadFirst(ExportLine.Write(new KeyValue(put.Key, put.Value, default, default, 1)).ToArray())!;
         Require(again.Key.Span.SequenceEqual(put.Key.Span) && again.Value.Span.SequenceEqual(put.Value.Span), "a line that was read is written as another");
     }
 
-    public override bool IsDeclared(Exception exception) => exception is FormatException;
+    public override bool IsDeclared(Exception exception) => exception is ImportException;
+
+    private static PutOperation? ReadFirst(byte[] utf8)
+    {
+        var reader = new ImportReader(new MemoryStream(utf8));
+        var first = Next();
+        while (Next() is not null)
+        {
+        }
+
+        return first?.Put;
+
+        ImportLine? Next() => reader.ReadAsync(CancellationToken.None).AsTask().GetAwaiter().GetResult();
+    }
 }

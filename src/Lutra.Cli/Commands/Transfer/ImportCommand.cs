@@ -5,6 +5,7 @@ using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Settings.Copies;
+using Lutra.Settings.Documents;
 using Lutra.Settings.Review;
 using Microsoft.AspNetCore.WebUtilities;
 
@@ -87,7 +88,7 @@ internal sealed class ImportCommand : ClientCommand
         var (first, allowed, isOnlyMissing) = (parsed.GetValue(from), allow.Of(parsed), parsed.GetValue(onlyMissing));
         var review = new ChangeReview(ChangeSource.Copy, YamlSyntax.FindFault);
         var plan = await PassAsync("check", review);
-        if (!isOnlyMissing && plan.Differing.Sentence("The store has other values for these keys") is { } differing)
+        if (!isOnlyMissing && plan.Differing.Sentence("The store has other values or expiries for these keys") is { } differing)
         {
             ErrorOutput.Write($"{differing} Nothing was imported.");
             ErrorOutput.Hint("To replace them, add --overwrite. To keep them and import the others, add --only-missing.");
@@ -107,6 +108,7 @@ internal sealed class ImportCommand : ClientCommand
             var pass = new ImportPass(client, source, parsed.GetValue(overwrite), reviewing)
             {
                 ChecksWrites = reviewing is not null && !confirmation.IsDryRun(parsed),
+                Differing = reviewing is null && !isOnlyMissing ? new() : new(KeyNames.Few),
             };
 
             // The length of a pipe is known only after the first pass.

@@ -7,11 +7,11 @@ using Lutra.Settings.Review;
 namespace Lutra.Cli.Commands.Transfer;
 
 /// <summary>One reading of an import's file. It compares the keys with the store in batches, and reviews or writes them.</summary>
-/// <param name="overwrites">Whether it replaces the values that differ.</param>
+/// <param name="overwrites">Whether it replaces the keys whose value or expiry differs.</param>
 /// <param name="review">Null: it writes.</param>
 internal sealed class ImportPass(ILutraClient client, string source, bool overwrites, ChangeReview? review)
 {
-    public const string LeasedNote = "Keys with a lease keep their owner's value";
+    public const string LeasedNote = "Keys with a lease keep their owner's value and expiry";
 
     private const int UndecidedMax = 100_000;
     private const int SmallBatchKeys = 100;
@@ -21,11 +21,11 @@ internal sealed class ImportPass(ILutraClient client, string source, bool overwr
 
     private readonly Dictionary<string, ImportLine> batch = new(StringComparer.Ordinal);
 
-    // The revisions of its own writes. Of a key that the file has twice, the last value counts.
+    // The revisions of its own writes. Of a key that the file has twice, the last line counts.
     private readonly HashSet<Revision> written = [];
 
-    // The keys that differ, unless a later line has their stored value.
-    private readonly HashSet<string> undecided = new(StringComparer.Ordinal);
+    // The keys that differ, unless a later line equals the stored key.
+    private readonly Dictionary<string, Outcome> undecided = new(StringComparer.Ordinal);
     private long batchBytes;
     private ImportLine? largest;
 
@@ -53,11 +53,11 @@ internal sealed class ImportPass(ILutraClient client, string source, bool overwr
 
     public long Equal { get; private set; }
 
-    /// <summary>The stored keys that keep another value, because they have a lease.</summary>
+    /// <summary>The stored keys that keep another value or expiry, because they have a lease.</summary>
     public KeyNames Leased { get; } = new();
 
-    /// <summary>The stored keys that keep another value, because it does not overwrite.</summary>
-    public KeyNames Differing { get; } = new();
+    /// <summary>The stored keys that keep another value or expiry, because it does not overwrite.</summary>
+    public KeyNames Differing { get; init; } = new();
 
     /// <param name="first">The line to begin with.</param>
     /// <param name="moved">Called after each batch.</param>
@@ -90,8 +90,8 @@ internal sealed class ImportPass(ILutraClient client, string source, bool overwr
             await FlushAsync(cancellationToken);
             if (ChecksWrites && largest is not null)
                 await CheckSizeAsync(largest, cancellationToken);
-            foreach (var name in undecided)
-                Differing.Add(Convert.FromHexString(name));
+            foreach (var (name, outcome) in undecided)
+                (outcome == Outcome.Leased ? Leased : Differing).Add(Convert.FromHexString(name));
             return this;
         }
         catch (ImportException fault)
@@ -177,7 +177,8 @@ internal sealed class ImportPass(ILutraClient client, string source, bool overwr
         expectsNewKeys = stored.All(old => old is null);
         if (isLarge && !expectsNewKeys)
             return false;
-        var steps = lines.Zip(stored, (line, old) => (Line: line, Old: old, Outcome: OutcomeOf(line, old))).ToList();
+        var outcomes = await Task.WhenAll(lines.Zip(stored, (line, old) => OutcomeOfAsync(line, old, cancellationToken)));
+        List<(ImportLine Line, KeyValue? Old, Outcome Outcome)> steps = [.. lines.Zip(stored, outcomes)];
         ImportedKey[] writes =
         [
             .. steps.Where(step => step.Outcome is Outcome.Created or Outcome.Replaced)
@@ -196,13 +197,18 @@ internal sealed class ImportPass(ILutraClient client, string source, bool overwr
         return true;
     }
 
-    private Outcome OutcomeOf(ImportLine line, KeyValue? stored) => stored switch
+    private async Task<Outcome> OutcomeOfAsync(ImportLine line, KeyValue? stored, CancellationToken cancellationToken)
     {
-        null => Outcome.Created,
-        _ when stored.Value.Span.SequenceEqual(line.Put.Value.Span) => Outcome.Equal,
-        { Lease: not 0 } => Outcome.Leased,
-        _ => overwrites || written.Contains(stored.ModRevision) ? Outcome.Replaced : Outcome.Differing,
-    };
+        if (stored is null)
+            return Outcome.Created;
+        if (stored.Value.Span.SequenceEqual(line.Put.Value.Span)
+            && (line.TtlSeconds ?? 0) == await Exporter.FindTtlSecondsAsync(client, stored.Lease, cancellationToken))
+            return Outcome.Equal;
+        return written.Contains(stored.ModRevision) ? Outcome.Replaced
+            : stored.Lease != 0 ? Outcome.Leased
+            : overwrites ? Outcome.Replaced
+            : Outcome.Differing;
+    }
 
     private void Count(ImportLine line, KeyValue? stored, Outcome outcome)
     {
@@ -218,8 +224,8 @@ internal sealed class ImportPass(ILutraClient client, string source, bool overwr
             Replaced++;
         else if (outcome == Outcome.Equal)
             Equal++;
-        else if (outcome == Outcome.Differing && undecided.Count < UndecidedMax)
-            undecided.Add(name);
+        else if (undecided.Count < UndecidedMax)
+            undecided.Add(name, outcome);
         else
             (outcome == Outcome.Leased ? Leased : Differing).Add(line.Put.Key.Span);
     }

@@ -6,7 +6,7 @@ import { areEqual, decode, encode, headOf, show, startsWith, toBase64 } from './
  * @import { Bytes } from './bytes.js'
  * @import { Change } from './difference.js'
  * @typedef {{ key: Bytes, value: Bytes, ttl?: number, isRecord?: boolean }} Pair
- * @typedef {Pair & { revision: number, isLeased: boolean }} Stored
+ * @typedef {Pair & { revision: number, isLeased: boolean }} Stored A leased key has no ttl if that is unknown.
  * @typedef {Change & { revision: number, ttl?: number }} Write It is made only if the key still has the revision.
  */
 
@@ -81,10 +81,10 @@ function commonFolder(pairs) {
 }
 
 /**
- * The puts that give a folder the values of a file, and the deletions of the keys that the file lacks. Leased keys are left alone.
+ * The puts that give a folder the values and expiries of a file, and the deletions of the keys that it lacks. Leased keys are left alone.
  * @param {Stored[]} stored
- * @param {Pair[]} pairs The last value of a key counts.
- * @returns {{ puts: Write[], deletions: Write[], leased: Stored[] }} The last are the leased keys that keep another value.
+ * @param {Pair[]} pairs The last line of a key counts.
+ * @returns {{ puts: Write[], deletions: Write[], leased: Stored[] }} The last are the leased keys that keep another value or expiry.
  */
 export function planImport(stored, pairs) {
   const others = new Map(stored.map(each => [toBase64(each.key), each]));
@@ -93,7 +93,7 @@ export function planImport(stored, pairs) {
   for (const [name, { key, value, ttl }] of new Map(pairs.map(each => [toBase64(each.key), each]))) {
     const old = others.get(name);
     others.delete(name);
-    if (old && areEqual(old.value, value))
+    if (old && areEqual(old.value, value) && (old.isLeased ? old.ttl : 0) === (ttl ?? 0))
       continue;
     if (old?.isLeased)
       leased.push(old);

@@ -28,9 +28,6 @@ const keysMax = 500_000;
 const folderBytesMax = 128 * 1024 * 1024;
 const fileBytesMax = 3 * folderBytesMax;
 
-const namesShown = 20;
-const remarkMillis = 20_000;
-
 // As many as `lutra apply` takes.
 export const documentKeysMax = 4096;
 
@@ -71,7 +68,7 @@ const readFolder = prefix => withProgress(async (report, signal) => {
  * Lets the node write the lines of `lutra export`.
  * @param {Bytes} prefix
  */
-export const exportFolder = prefix => withProgress(async (report, signal) => {
+const readExport = prefix => withProgress(async (report, signal) => {
   const range = { prefix_base64: toUrl(prefix) };
   const { count: keys, revision } = await get('keys', { ...range, count_only: true }, signal);
   checkSize(keys, 0);
@@ -90,11 +87,19 @@ export const exportFolder = prefix => withProgress(async (report, signal) => {
     after = piece.last && urlOf(piece.last);
     report(`Read ${counted(written, 'key')} …`);
   } while (after);
+  return { parts, written, notes: notes.filter(Boolean) };
+});
+
+/** @type {(result: string, notes: string[]) => unknown} Notes name keys, so they stay until they have been read. */
+const conclude = (result, notes) => notes.length > 0 ? ask({ title: result, content: renderNotes(notes), button: 'OK' }) : tell(result);
+
+/** @param {Bytes} prefix */
+export async function exportFolder(prefix) {
+  const { parts, written, notes } = await readExport(prefix);
   const name = `${exportName(decode(prefix) ?? '')}.jsonl`;
   download(name, new Blob(parts));
-  const remarks = notes.join(' ').trim();
-  tell(`Exported ${counted(written, 'stored key')} to ${name}. ${remarks}`.trim(), 'done', remarks ? remarkMillis : undefined);
-});
+  await conclude(`Exported ${counted(written, 'stored key')} to ${name}.`, notes);
+}
 
 /**
  * Shows what a file would change in a folder, asks, and writes it.
@@ -159,8 +164,18 @@ async function planSettings(prefix, body) {
  * @returns {Promise<Plans>}
  */
 async function planBatches(caller, prefix, pairs, remarks) {
-  const { puts, deletions, leased } = planImport(await readFolder(prefix), pairs);
-  const notes = [...remarks, ...namesOf('Keys with a lease keep their owner\'s value', leased)];
+  const stored = await readFolder(prefix);
+  if (stored.some(each => each.isLeased) && pairs.some(each => each.ttl)) {
+    const lines = (await readExport(prefix)).parts.flatMap(part => part.split('\n').filter(Boolean).map(line => JSON.parse(line)));
+    const ttls = new Map(lines.map(line => [toBase64(field(line, 'key')), line.ttl]));
+    stored.forEach(each => each.ttl = ttls.get(toBase64(each.key)));
+  }
+  const { puts, deletions, leased } = planImport(stored, pairs);
+  const notes = [
+    ...remarks,
+    ...namesOf('Keys with a lease keep their owner\'s value and expiry', leased),
+    ...namesOf('Permanent keys will expire', puts.filter(each => each.before && each.ttl)),
+  ];
   const { mistakes } = await review(caller, puts);
   // A user may import without the permission to delete all other keys.
   const { spared } = await review(caller, deletions)
@@ -177,11 +192,8 @@ async function planBatches(caller, prefix, pairs, remarks) {
   return { keeping, pruning: deleted.length > 0 ? plan([...puts, ...deleted]) : keeping };
 }
 
-/** @type {(beginning: string, keys: Pair[]) => string[]} A sentence, unless there is no key. */
-function namesOf(beginning, keys) {
-  const more = keys.length > namesShown ? ` and ${count(keys.length - namesShown)} more` : '';
-  return keys.length > 0 ? [`${beginning}: ${keys.slice(0, namesShown).map(({ key }) => show(key)).join(', ')}${more}.`] : [];
-}
+/** @type {(beginning: string, keys: { key: Bytes }[]) => string[]} A sentence, unless there is no key. */
+const namesOf = (beginning, keys) => keys.length > 0 ? [`${beginning}: ${keys.map(({ key }) => show(key)).join(', ')}.`] : [];
 
 /** @param {Write[]} batch */
 const bodyOf = batch =>
@@ -218,7 +230,7 @@ const review = (caller, writes) => withProgress(async (report, signal) => {
 async function confirmImport(prefix, file, { keeping, pruning }) {
   if (pruning.changes.length === 0) {
     const { notes } = pruning;
-    tell(notes.length > 0 ? ['There is nothing to import.', ...notes].join(' ') : `The folder already matches ${file.name}.`);
+    await conclude(notes.length > 0 ? 'There is nothing to import.' : `The folder already matches ${file.name}.`, notes);
     return undefined;
   }
   const title = h('span', {});
@@ -339,9 +351,7 @@ async function moveInto(prefix, pairs, fileName, remarks) {
   });
   if (!isChosen)
     return null;
-  const records = pairs.filter(pair => pair.isRecord);
-  if (records.length > 0)
-    remarks.push(`This leaves out ${counted(records.length, 'record')} of the other folder's services, such as ${show(records[0].key)}.`);
+  remarks.push(...namesOf('The records of the other folder\'s services are left out', pairs.filter(pair => pair.isRecord)));
   return pairs.filter(pair => !pair.isRecord)
     .map(pair => ({ ...pair, key: Uint8Array.from([...prefix, ...pair.key.subarray(old.length)]) }));
 }
