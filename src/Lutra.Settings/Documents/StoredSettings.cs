@@ -34,19 +34,17 @@ internal sealed class StoredSettings
     /// <summary>Includes the other keys that a document names. Its writer must show what it replaces, and keep their leases.</summary>
     public ImmutableArray<KeyValue> AllKeys { get; }
 
-    /// <summary>The keys under the prefix that were left out because they are binary data without a lease.</summary>
-    public KeyNames Binary { get; private init; } = new();
-
     /// <summary>Identifies this state of the settings: a put raises their newest revision, and a deletion lowers their count.</summary>
     public string Tag => $"{Keys.Select(static each => each.ModRevision.Value).DefaultIfEmpty().Max()}-{Keys.Length}";
 
     /// <param name="at">None: the current revision.</param>
     /// <param name="document">The one that will be planned against the result.</param>
+    /// <param name="skipping">Gets each key that is no setting.</param>
     public static async Task<StoredSettings> ReadAsync(
         ILutraClient store, string prefix, ReadOptions options, Revision at, CancellationToken cancellationToken,
-        SettingsDocument? document = null)
+        SettingsDocument? document = null, Action<KeyValue>? skipping = null)
     {
-        var (found, sizeBytes, binary, machines) = (new List<KeyValue>(), 0L, new KeyNames(), new HashSet<string>(StringComparer.Ordinal));
+        var (found, sizeBytes, machines) = (new List<KeyValue>(), 0L, new HashSet<string>(StringComparer.Ordinal));
         var named = (document?.Settings ?? []).Select(each => KeyFolder.Of(prefix) + each.Path).ToHashSet(StringComparer.Ordinal);
         var pages = new RangePager(store, options).PagesAsync(new RangeOperation(RangeOf(prefix), Revision: at), cancellationToken);
         await foreach (var page in pages.ConfigureAwait(false))
@@ -58,9 +56,9 @@ internal sealed class StoredSettings
                     found.Add(key);
                     sizeBytes += key.Key.Length + key.Value.Length;
                 }
-                else if (key.Lease == 0 && KeyKinds.Of(key, machines) == KeyKind.Binary)
+                else
                 {
-                    binary.Add(key.Key.Span);
+                    skipping?.Invoke(key);
                 }
             }
 
@@ -74,7 +72,7 @@ internal sealed class StoredSettings
             }
         }
 
-        return new StoredSettings(prefix, at, found) { Binary = binary };
+        return new StoredSettings(prefix, at, found);
     }
 
     /// <summary>Text, with or without a lease, except the empty keys with which Consul marks folders.</summary>

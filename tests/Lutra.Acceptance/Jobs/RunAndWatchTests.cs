@@ -30,6 +30,10 @@ public sealed class RunAndWatchTests(JobNode node) : IClassFixture<JobNode>, IDi
         site.Script("job", "trap '' TERM; echo $V >>log; [ $V = 2 ] && exit 7; sleep 300 & wait");
         var run = site.Start("lutra run --prefix app/ --restart --grace 100ms -- alone job");
         await site.LogsAsync(run, "1");
+        await node.Client.PutAsync("app/V", "a\0b");
+        await SaysAsync(run, "overwritten with binary data");
+        await node.Client.PutAsync("app/Logo", "\0");
+        await SaysAsync(run, "is left out: 'app/Logo'");
         await node.Client.PutAsync("app/V", new string('x', 200_000));
         await SaysAsync(run, "128 KiB");
         await node.Client.DeleteAsync("app/V");

@@ -52,6 +52,27 @@ public sealed class StoredEnvironmentTests
         }
     }
 
+    [Fact]
+    public async Task A_key_that_has_given_a_variable_must_stay_a_setting_until_it_is_deleted()
+    {
+        await using var node = await LutraNode.StartInMemoryAsync();
+        var environment = new StoredEnvironment(node, ["base"], ["host"], [], new SecretKeyRing([], ""));
+        await node.PutAsync("base/A", "1");
+        var earlier = await node.PutAsync("host/A", "\0");
+        await node.PutAsync("host/A", "2");
+        Assert.Equal("2", await ValueAsync());
+        await node.PutAsync("base/cache/entry", "\0");
+        Assert.Equal(("2", "1"), (await ValueAsync(), await ValueAsync(earlier.Revision)));
+
+        await node.PutAsync(new PutOperation("host/A"u8.ToArray(), new byte[] { (byte)'f', 0xfc, (byte)'r' }));
+        var refusal = await Assert.ThrowsAsync<LutraException>(() => ValueAsync());
+        Assert.Contains("'host/A'", refusal.Message, StringComparison.Ordinal);
+        await node.DeleteAsync("host/A");
+        Assert.Equal("1", await ValueAsync());
+
+        async Task<string> ValueAsync(Revision at = default) => Assert.Single((await environment.ReadAtAsync(at, default)).Variables).Value;
+    }
+
     private static async Task<string> ReadAsync(LutraNode node, Revision at = default, params string[] only)
     {
         var state = await new StoredEnvironment(node, ["base"], ["host"], only, new SecretKeyRing([], "")).ReadAtAsync(at, default);

@@ -62,7 +62,8 @@ internal sealed class GetCommand : ClientCommand
         var range = new RangeOperation(wanted, parsed.GetValue(limit), revision);
         if (!wanted.IsSingleKey)
         {
-            var stored = asFile is null ? null : await StoredSettings.ReadAsync(client, start!, options, revision, cancellationToken);
+            var stored = asFile is null ? null : await StoredSettings.ReadAsync(
+                client, start!, options, revision, cancellationToken, skipping: new BinaryKeyNotes(int.MaxValue).Add);
             var count = stored is null
                 ? await KeyListing.PrintAsync(client, range, options, writer, secrets, cancellationToken)
                 : Print(stored, asFile!.Value, parsed.GetValue(typed), secrets);
@@ -93,8 +94,6 @@ internal sealed class GetCommand : ClientCommand
     /// <returns>The number of keys.</returns>
     private static int Print(StoredSettings stored, DocumentFormat format, bool typed, SecretKeyRing? secrets)
     {
-        if (stored.Binary.Sentence("Binary values are no settings, and are left out") is { } binary)
-            ErrorOutput.Note(binary);
         if (secrets is not null)
             stored = new StoredSettings(stored.Prefix, stored.Revision, stored.Keys.Select(key => RequireText(secrets.Decrypt(key))));
         Console.Out.Write(DocumentFile.Write(stored, format, typed));

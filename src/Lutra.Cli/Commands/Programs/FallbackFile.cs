@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Unicode;
 using Lutra.Cli.Output;
 using Lutra.Server.Text;
 using Lutra.Settings.Documents;
@@ -49,11 +48,8 @@ internal sealed class FallbackFile(string path, StoredEnvironment environment)
     /// <summary>Returns an action that brings back the present content, or null if there is none.</summary>
     public Action? PrepareUndo() => file.TryRead(out _) is { } content ? () => file.TryWrite(content.Saved, content.Layers) : null;
 
-    // A key that is not text gives no variable.
-    private static SettingsFile.Layer LayerOf(StoredSettings stored) => new(
-        stored.Prefix,
-        stored.Keys.Where(key => Utf8.IsValid(key.Key.Span) && Utf8.IsValid(key.Value.Span))
-            .ToDictionary(stored.PathOf, key => key.Text()));
+    private static SettingsFile.Layer LayerOf(StoredSettings stored) =>
+        new(stored.Prefix, stored.Keys.ToDictionary(stored.PathOf, key => key.Text()));
 
     private static StoredSettings SettingsOf(SettingsFile.Layer layer) => new(
         layer.Prefix,

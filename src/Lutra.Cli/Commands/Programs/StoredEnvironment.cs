@@ -39,7 +39,7 @@ internal sealed class StoredEnvironment(ILutraClient client, string[] prefixes, 
         List<StoredSettings> layers = [];
         foreach (var prefix in prefixes.Concat(overrides))
         {
-            var stored = await StoredSettings.ReadAsync(client, prefix, default, revision, cancellationToken);
+            var stored = await StoredSettings.ReadAsync(client, prefix, default, revision, cancellationToken, skipping: mapper.Skip);
             if (stored.Keys.IsEmpty && prefixes.Contains(prefix))
                 throw new LutraException(LutraError.KeyNotFound, $"The prefix {SettingNames.Quote(stored.Prefix)} has no keys.");
             if (revision == Revision.None)

@@ -1,4 +1,5 @@
 using System.Text;
+using Lutra.Cli.Documents;
 using Lutra.Cli.Output;
 using Lutra.Settings.Documents;
 using Lutra.Settings.Secrets;
@@ -30,6 +31,10 @@ internal sealed class VariableMapper(string[] only, Func<KeyValue, KeyValue> dec
     ];
 
     private readonly HashSet<string> reported = [];
+    private readonly BinaryKeyNotes binary = new();
+
+    // The keys that have given a variable, each with the oldest version that did. A rollout also reads revisions before that.
+    private readonly Dictionary<string, long> given = new(StringComparer.Ordinal);
 
     // A rollout reads the same secrets at many revisions, and each decryption takes milliseconds.
     private readonly Dictionary<KeyValue, KeyValue> decrypted = [];
@@ -40,7 +45,25 @@ internal sealed class VariableMapper(string[] only, Func<KeyValue, KeyValue> dec
         var sources = new Dictionary<string, KeyValue>(StringComparer.Ordinal);
         foreach (var layer in layers)
             AddLayer(layer, sources);
-        return VariablesOf(sources);
+        var variables = VariablesOf(sources);
+        foreach (var key in sources.Values)
+            given[key.KeyText()] = Math.Min(key.ModRevision.Value, given.GetValueOrDefault(key.KeyText(), long.MaxValue));
+        return variables;
+    }
+
+    /// <summary>Leaves out a key that is no setting. Only a deletion takes a variable away from the program.</summary>
+    /// <exception cref="LutraException">An earlier version of the key has given a variable.</exception>
+    public void Skip(KeyValue key)
+    {
+        if (given.TryGetValue(key.KeyText(), out var since) && since < key.ModRevision.Value)
+        {
+            throw new LutraException(
+                LutraError.InvalidArgument,
+                $"The setting {SettingNames.Quote(key.KeyText())} was overwritten with binary data or a service's record. "
+                + "Write text to it, or delete it.");
+        }
+
+        binary.Add(key);
     }
 
     // .NET ignores the case of names, and would choose at random between Db__Host and DB__HOST. Other programs need the exact name.

@@ -3,6 +3,7 @@ using System.ComponentModel;
 using System.Text.Unicode;
 using Lutra.Abstractions.Keys;
 using Lutra.Abstractions.Text;
+using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Cli.Supervision;
@@ -15,6 +16,7 @@ internal sealed class WatchJob(ILutraClient client, string key, bool isPrefix, W
 {
     private const int RetrySecondsMax = 60;
 
+    private readonly BinaryKeyNotes binary = new();
     private readonly KeyRange range = isPrefix ? new StoredSettings(key, default, []).Range : KeyRange.Single(TextFormat.ToBytes(key));
 
     /// <summary>Ends only by a signal, or if the first read fails.</summary>
@@ -74,7 +76,7 @@ internal sealed class WatchJob(ILutraClient client, string key, bool isPrefix, W
     {
         if (isPrefix)
         {
-            var stored = await StoredSettings.ReadAsync(client, key, default, default, cancellationToken);
+            var stored = await StoredSettings.ReadAsync(client, key, default, default, cancellationToken, skipping: binary.Add);
             return new State(stored.Revision, [.. stored.Keys.Select(input.Secrets.Decrypt)]);
         }
 
