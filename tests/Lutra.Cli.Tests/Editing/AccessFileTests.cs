@@ -168,7 +168,8 @@ public sealed class AccessFileTests : IAsyncLifetime
             ("keys_file: /no/keys.json", "keys_url: 'http://ci.invalid'", "https"),
             ("issuer: ci", "issuer: cd", "issuer cd"),
             ("group: 010", "subject_prefix: ''", "1 to 1024 bytes"),
-            ("org/shop/", "org", "begins with spiffe://example.org/"),
+            ("group: 010", "group: 010, beyond_folder: true", "only for a subject_prefix"),
+            ("org/shop/", "com/", "begins with spiffe://example.org/"),
             (Everything, "", "The file is empty"),
         ];
         var before = node.Node.Auth;
@@ -179,6 +180,17 @@ public sealed class AccessFileTests : IAsyncLifetime
         }
 
         Assert.Same(before, node.Node.Auth);
+    }
+
+    [Fact]
+    public async Task A_new_grant_to_a_prefix_of_subjects_ends_in_a_separator()
+    {
+        var bare = Everything.Replace("org/shop/\"", "org/shop\"", StringComparison.Ordinal);
+        Assert.Contains("beyond_folder: true", await ApplyAsync(2, bare), StringComparison.Ordinal);
+        await ApplyAsync(0, bare.Replace("org/shop\"", "org/shop\", beyond_folder: true", StringComparison.Ordinal));
+        await ApplyAsync(0, bare);
+        await ApplyAsync(2, bare.Replace("org/shop\", roles: [shop", "org/shop\", roles: [shop, root", StringComparison.Ordinal));
+        Assert.Contains("beyond_folder: true", await RunAsync(0, "auth", "export"), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -22,7 +22,9 @@ internal sealed record IssuerEntry(
     string Name, string Url, string? Audience = null, string? KeysUrl = null, string? KeysFile = null, string? CaFile = null,
     string? TokenFile = null, string? GroupsClaim = null, string? SubjectClaim = null);
 
-internal sealed record BindingEntry(string Issuer, string? Subject = null, string? SubjectPrefix = null, string? Group = null)
+/// <param name="BeyondFolder">The prefix of subjects is meant although it does not end in a separator.</param>
+internal sealed record BindingEntry(
+    string Issuer, string? Subject = null, string? SubjectPrefix = null, string? Group = null, bool? BeyondFolder = null)
 {
     public required string[] Roles { get; init; }
 }

@@ -28,6 +28,7 @@ internal static class AccountExport
         Subject = binding.Kind == BindingKind.Subject ? binding.Value : null,
         SubjectPrefix = binding.Kind == BindingKind.SubjectPrefix ? binding.Value : null,
         Group = binding.Kind == BindingKind.Group ? binding.Value : null,
+        BeyondFolder = binding.Kind == BindingKind.SubjectPrefix && KeyFolder.Of(binding.Value) != binding.Value ? true : null,
         Roles = [.. binding.Roles],
     };
 

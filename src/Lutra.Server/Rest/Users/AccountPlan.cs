@@ -126,13 +126,20 @@ internal sealed class AccountPlan(AuthState state, AccountsBody file, bool prune
             : throw Invalid($"Issuer {entry.Name}: keys are fetched only from an https URL without a password. Set keys_url or keys_file.");
     }
 
-    private static Binding BindingOf(BindingEntry entry) => (entry.Subject, entry.SubjectPrefix, entry.Group) switch
+    private Binding BindingOf(BindingEntry entry) => (entry.Subject, entry.SubjectPrefix, entry.Group) switch
     {
+        (_, null, _) when entry.BeyondFolder is not null => throw Invalid("In a binding, beyond_folder is only for a subject_prefix."),
+        (null, { } prefix, null) when KeyFolder.Of(prefix) != prefix && entry.BeyondFolder is not true && !IsGranted(entry) =>
+            throw Invalid($"Issuer {entry.Issuer}: the subject_prefix '{prefix}' does not end in / or :, so it also covers '{prefix}2'. "
+                + "Add its separator. For all subjects that begin alike, add beyond_folder: true."),
         ({ } subject, null, null) => new(BindingKind.Subject, subject, RolesOf(entry.Roles)),
         (null, { } prefix, null) => new(BindingKind.SubjectPrefix, prefix, RolesOf(entry.Roles)),
         (null, null, { } group) => new(BindingKind.Group, group, RolesOf(entry.Roles)),
         _ => throw Invalid($"A binding of issuer {entry.Issuer} needs exactly one of subject, subject_prefix and group."),
     };
+
+    private bool IsGranted(BindingEntry entry) => state.Issuers.GetValueOrDefault(entry.Issuer)?.Bindings.Any(stored =>
+        stored.Kind == BindingKind.SubjectPrefix && stored.Value == entry.SubjectPrefix && entry.Roles.All(stored.Roles.Contains)) == true;
 
     private static ImmutableArray<string> RolesOf(string[]? names) => [.. NotNull(names).Distinct().Order(NameOrder.Instance)];
 

@@ -34,7 +34,7 @@ internal static class AccountPreview
         };
     }
 
-    public static string NameOf(BindingEntry binding) => Fields(binding, AccountsJson.Lenient.BindingEntry);
+    public static string NameOf(BindingEntry binding) => Fields(binding with { BeyondFolder = null }, AccountsJson.Lenient.BindingEntry);
 
     private static IEnumerable<(string Name, string Text)> Describe(AccountsBody accounts, AuthState before)
     {
