@@ -22,6 +22,9 @@ internal readonly record struct RevertStep(KeyDifference Difference, UndoAction 
     /// <inheritdoc cref="KeyRevert.StateMachine"/>
     public string? StateMachine { get; init; }
 
+    /// <summary>The revision to undo has created the key as a record, and the key still has that content.</summary>
+    private bool IsNewRecord { get; init; }
+
     public bool IsWrite => Action is UndoAction.Restore or UndoAction.RestoreWithoutLease or UndoAction.Delete;
 
     public static bool HaveSameContent(KeyValue? left, KeyValue? right) => left is null || right is null
@@ -53,6 +56,17 @@ internal readonly record struct RevertStep(KeyDifference Difference, UndoAction 
             .Select(key => KeyKinds.MachineOf(key, machines)).FirstOrDefault(static prefix => prefix is not null);
     }
 
+    /// <summary>Lets an undo delete a record that its revision has moved, if the same page brings it back under its old name.</summary>
+    public static IEnumerable<RevertStep> MoveRecordsBack(IReadOnlyList<RevertStep> page)
+    {
+        var returning = page
+            .Where(static step => step is { Difference.After: null, Action: UndoAction.Restore or UndoAction.AlreadyUndone })
+            .Select(static step => step.Difference.Before).OfType<KeyValue>().ToList();
+        return page.Select(step => step.IsNewRecord && returning.Exists(old => HaveSameContent(old, step.Difference.After))
+            ? step with { Action = UndoAction.Delete }
+            : step);
+    }
+
     /// <summary>
     /// Decides a step of a revert. Any later write wins, even one of the same value. An owned key counts as changed since, which is an
     /// action that clients of all releases know.
@@ -69,8 +83,11 @@ internal readonly record struct RevertStep(KeyDifference Difference, UndoAction 
     /// <inheritdoc cref="OfRevert" path="/param"/>
     public static RevertStep OfUndo(KeyDifference difference, KeyValue? now, bool hasLeaseEnded, bool dropsEndedLeases)
     {
-        var mayWrite = HaveSameContent(now, difference.After) && OwnerOf(difference, isRevert: false) is null;
-        return Decide(difference, now, mayWrite, hasLeaseEnded, dropsEndedLeases);
+        var (isUnchanged, owner) = (HaveSameContent(now, difference.After), OwnerOf(difference, isRevert: false));
+        return Decide(difference, now, isUnchanged && owner is null, hasLeaseEnded, dropsEndedLeases) with
+        {
+            IsNewRecord = isUnchanged && owner == KeyOwner.Service && difference.Before is null,
+        };
     }
 
     public static UndoAction WithEndedLease(bool dropsEndedLeases) =>

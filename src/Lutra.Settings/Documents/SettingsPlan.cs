@@ -163,13 +163,14 @@ internal sealed class SettingsPlan
             return;
         }
 
-        if (!KeyKinds.IsText(key.Span) || !KeyKinds.IsText(value))
+        var after = new KeyValue(key, value, default, default, version, before?.Lease ?? 0);
+        if (KeyKinds.Of(after) is not KeyKind.Text and var kind)
         {
+            var proof = kind == KeyKind.Binary ? "a byte below 9" : "the format of a service's record, a state machine or a lock";
             throw SettingsDocument.Fault(
-                setting.Line, $"{SettingNames.Quote(setting.Path)} has a byte below 9, so its readers would skip it as binary data.");
+                setting.Line, $"{SettingNames.Quote(setting.Path)} has {proof}, so its readers would skip it. Encode its value.");
         }
 
-        var after = new KeyValue(key, value, default, default, version, before?.Lease ?? 0);
         changes.Add(new KeyDifference(before, after));
         written.Add(ReviewedKey.Of(after) with { Line = setting.Line });
     }

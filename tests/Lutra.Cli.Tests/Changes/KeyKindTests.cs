@@ -90,6 +90,32 @@ public sealed class KeyKindTests : IAsyncLifetime
         await Assert.ThrowsAsync<LutraException>(async () => await Node.ApplySettingsAsync("shop/", """{"a": "\u0001"}"""));
     }
 
+    [Theory]
+    [InlineData("""{"a.schedule": "{\"schedule\": \"daily\", \"next\": \"2027-02-01\"}"}""")]
+    [InlineData("""{"a": "<revocation version=\"1\"></revocation>"}""")]
+    [InlineData("""{"a": {"log": {"head": "00000000000000000000000000000000-1"}}}""")]
+    public async Task A_document_writes_nothing_that_its_readers_would_skip(string document)
+    {
+        var refusal = await Assert.ThrowsAsync<LutraException>(async () => await Node.ApplySettingsAsync("shop/", document));
+        Assert.Contains("readers would skip it", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_undo_moves_a_record_back_and_never_deletes_the_only_one()
+    {
+        var (name, value, _) = Samples["record"];
+        await Node.PutAsync($"a/{name}", value);
+        await RunAsync("mv a/ b/ --yes");
+        var first = Node.Revision;
+        await RunAsync("mv b/ c/ --yes");
+        var second = Node.Revision;
+
+        Assert.Equal(4, (await RunAsync($"undo {second} --prefix c/ --yes")).Exit);
+        Assert.True(await Node.ExistsAsync($"c/{name}"));
+        Assert.Equal((0, 0), ((await RunAsync($"undo {second} --yes")).Exit, (await RunAsync($"undo {first} --yes")).Exit));
+        Assert.Equal([$"a/{name}"], await Node.ListAsync("").Select(key => key.KeyText()).ToListAsync());
+    }
+
     private static List<string[]> Table() =>
     [
         .. File.ReadLines(Path.Combine(Repository.Root(), "docs/using/folders.md"))

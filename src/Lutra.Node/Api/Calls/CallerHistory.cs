@@ -43,7 +43,7 @@ internal sealed class CallerHistory(RequestPath path, ILutraClient store, Func<I
         {
             var page = cursor.ToPage();
             path.Record?.Add("history", request.Range);
-            var steps = RevertStep.LeaveOutMachines(page.Items.Select(static item => item.Step));
+            var steps = RevertStep.LeaveOutMachines(RevertStep.MoveRecordsBack([.. page.Items.Select(static item => item.Step)]));
             var id = IdOf(request.Revision.Value - 1, request.Range);
             if (!request.DryRun)
                 await WriteAsync(id, steps, isLast: page.Next is null, request.DropEndedLeases, cancellationToken).ConfigureAwait(false);
