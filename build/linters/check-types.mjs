@@ -5,7 +5,7 @@ import ts from 'typescript';
 
 const { options, fileNames, errors } = ts.parseCommandLine([
   '--allowJs', '--checkJs', '--strict', '--noEmit',
-  '--target', 'es2023', '--module', 'esnext', '--moduleResolution', 'bundler',
+  '--target', 'es2025', '--module', 'esnext', '--moduleResolution', 'bundler',
   ...process.argv.slice(2),
 ]);
 const host = ts.createCompilerHost(options);

@@ -42,6 +42,21 @@ test('a list is one value also in its own folder, and with colons', () => {
   }
 });
 
+test('only a folder whose members are the numbers from 0 is a list', () => {
+  for (const other of ['max', '17']) {
+    const base = settings({ 'r/0': 'a', [`r/${other}`]: 'a' });
+    const merged = merge(base, new Map([...base, ['r/0', 'b']]), new Map([...base, [`r/${other}`, 'c']]), () => assert.fail('asked'));
+    assert.deepEqual([...merged.values()], ['b', 'c']);
+  }
+});
+
+test('a list conflicts with whatever has taken its place', () => {
+  for (const theirs of [{ s: '' }, { 's/host': 'c' }]) {
+    const merged = merge(settings({}), settings({ 's/0': 'a' }), settings(theirs), () => false);
+    assert.deepEqual(merged, settings(theirs));
+  }
+});
+
 test('a joined document has exactly its keys', () => {
   const keys = new Map([['a', '1'], ['a/b', '2'], ['c%2Fd', '3'], ['e//f', ''], ['__proto__/x', '4'], ['', '5'], ['toJSON', '6']]);
   assert.deepEqual(new Map(parseExportedDocument('', documentOf(keys)).map(({ key, value }) => [decode(key), decode(value)])), keys);

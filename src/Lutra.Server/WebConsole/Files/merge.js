@@ -11,7 +11,7 @@
  */
 export function merge(base, draft, current, keepsMine) {
   const merged = new Map(current);
-  for (const [name, paths] of valuesOf([...new Set([...base.keys(), ...draft.keys(), ...current.keys()])])) {
+  for (const [name, paths] of valuesOf([base, draft, current])) {
     const [old, mine, theirs] = [base, draft, current].map(version => contentOf(version, paths));
     if (mine === old || mine === theirs || (theirs !== old && !keepsMine(name, paths)))
       continue;
@@ -29,23 +29,24 @@ export function merge(base, draft, current, keepsMine) {
 /** @type {(version: Settings, paths: string[]) => string} Equal for versions that agree on these keys. */
 export const contentOf = (version, paths) => JSON.stringify(paths.filter(path => version.has(path)).map(path => [path, version.get(path)]));
 
+/** @type {(names: string[]) => boolean} The rule by which the node writes a folder as an array: its members are the numbers from 0. */
+const isList = names => new Set(names).isSupersetOf(new Set(names.keys().map(String)));
+
+/** @type {(path: string) => { folder: string, name: string }[]} From the outermost folder inwards. */
+const membersOf = path => [...path.matchAll(/[^/:]+/g)].map(({ index, 0: name }) => ({ folder: path.slice(0, index), name }));
+
+/** @param {Settings} version */
+const listsOf = version => [...Map.groupBy([...version.keys()].flatMap(membersOf), ({ folder }) => folder)]
+  .filter(([, members]) => isList([...new Set(members.map(({ name }) => name))])).map(([folder]) => folder);
+
 /**
- * Groups paths by their outermost list, which is a folder with an element 0.
- * @param {string[]} paths
+ * Groups paths by the outermost folder that is a list in any version. A key with the name of a list belongs to it.
+ * @param {Settings[]} versions
  */
-function valuesOf(paths) {
-  const foldersBefore = (/** @type {RegExp} */ element, /** @type {string} */ path) =>
-    [...path.matchAll(element)].map(({ index }) => path.slice(0, index));
-  const lists = new Set(paths.flatMap(path => foldersBefore(/(?<=^|[/:])0(?=[/:]|$)/g, path)));
-  /** @type {Map<string, string[]>} */
-  const values = new Map();
-  for (const path of paths) {
-    const name = foldersBefore(/(?<=^|[/:])\d+(?=[/:]|$)/g, path).find(folder => lists.has(folder)) ?? path;
-    const group = values.get(name) ?? [];
-    group.push(path);
-    values.set(name, group);
-  }
-  return values;
+function valuesOf(versions) {
+  const lists = new Set(versions.flatMap(listsOf));
+  return Map.groupBy(new Set(versions.flatMap(version => [...version.keys()])), path =>
+    [...membersOf(path).map(({ folder }) => folder), `${path}/`].find(folder => lists.has(folder)) ?? path);
 }
 
 /**
@@ -60,6 +61,6 @@ export function documentOf(settings) {
     const names = typeof node === 'object' && node !== root ? Object.keys(node) : [];
     if (names.join() === '/')
       return node['/'];
-    return names.length > 0 && names.every((name, at) => name === String(at)) ? Object.values(node) : node;
+    return names.length > 0 && isList(names) ? Object.values(node) : node;
   });
 }
