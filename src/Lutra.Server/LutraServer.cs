@@ -131,7 +131,7 @@ public sealed class LutraServer : IAsyncDisposable
             var reports = application.Services.GetRequiredService<ClusterReports>();
             var lab = options.LabDirectory is { } folder ? new LabFiles(folder) : null;
             var console = options.Console
-                ? new ConsoleRoutes(node, new ConsoleAccess(addresses, node), reports, lab)
+                ? new ConsoleRoutes(node, new ConsoleAccess(addresses, node, options.InsecureListen), reports, lab)
                 : null;
             var pipeline = (AspNetServer)application.Services.GetRequiredService<IServer>();
             var api = new RestApi(node, authenticator, options.Rest, logger, drain.EndingStreams, drain.Draining)

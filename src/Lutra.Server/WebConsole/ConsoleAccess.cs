@@ -11,14 +11,19 @@ namespace Lutra.Server.WebConsole;
 /// <summary>
 /// Closes the console on addresses that other machines can reach, unless they use TLS and the cluster requires users to sign in.
 /// </summary>
-internal sealed class ConsoleAccess(ServerAddresses addresses, LutraNode node)
+/// <param name="trustsNetwork">
+/// The API is open to that network anyway. A browser that asks for localhost has then come through a forwarded port, as that of a
+/// container, and sends no password across the network itself.
+/// </param>
+internal sealed class ConsoleAccess(ServerAddresses addresses, LutraNode node, bool trustsNetwork)
 {
     private OptionNames Names => node.Options.Names;
 
     /// <summary>Why the console is closed for this request, and how to open it; null if it is open.</summary>
     public string? Fault(RestCall call)
     {
-        if (IsLocal(call.Http.Connection))
+        var asksForLocalhost = call.Http.Request.Host.Host is "localhost" or "127.0.0.1" or "[::1]";
+        if (IsLocal(call.Http.Connection) || (trustsNetwork && asksForLocalhost && node.Options.Mode != NodeMode.Etcd))
             return null;
         if (call.Http.Features.Get<CallerCertificate>() is null)
         {

@@ -90,6 +90,21 @@ public sealed class ConsoleTests
     }
 
     [Fact]
+    public async Task The_hit_of_a_search_opens_at_the_match()
+    {
+        Tools.Require("chromium");
+        await using var cluster = await RealCluster.StartAsync(1);
+        await cluster.Client.PutAsync("hosts", $"{string.Concat(Enumerable.Repeat("web\n", 500))}DB1.prod (main)");
+        await using var console = await ConsolePage.OpenAsync(cluster.Urls[0], "data?search=db1.prod+(");
+        await console.Page.Locator(".results a").ClickAsync();
+        await Expect(console.Field("The value")).ToBeFocusedAsync();
+        await console.Page.Keyboard.TypeAsync("db2 (");
+        await console.Button("Save").ClickAsync();
+        await Expect(console.Text("Saved.")).ToBeVisibleAsync();
+        Assert.EndsWith("web\ndb2 (main)", await TextAsync(cluster, "hosts"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Keys_and_values_stay_text()
     {
         Tools.Require("chromium");
@@ -290,7 +305,7 @@ public sealed class ConsoleTests
         await Expect(console.Text("2 keys with \"DB1.prod\"")).ToBeVisibleAsync();
         await console.Link("staging/Db").PressAsync("Enter");
         await Expect(console.Button("Delete …")).ToBeVisibleAsync();
-        await Expect(console.Field("The selected key or folder")).ToBeFocusedAsync();
+        await Expect(console.Field("The value")).ToBeFocusedAsync();
         await console.Link("prod/Db").ClickAsync();
         await Expect(console.Page.Locator("h2.key")).ToHaveTextAsync("prod/Db");
         await Expect(console.Button("Versions")).ToBeVisibleAsync();
@@ -369,6 +384,10 @@ public sealed class ConsoleTests
         var node = folder.Add(LutraProcess.Start("serve", $"--addr=localhost:{port}", $"--listen=0.0.0.0:{port}", "--insecure-listen", $"--dir={folder.Path}"));
         await node.UntilOutputAsync("Listening on 0.0.0.0");
         using var http = new HttpClient { BaseAddress = new Uri($"http://localhost:{port}") };
+        Assert.NotEqual(HttpStatusCode.Forbidden, (await http.GetAsync("/console/me")).StatusCode);
+
+        // The connection stays on loopback, but the browser names the node as another machine would.
+        http.DefaultRequestHeaders.Host = "10.0.0.7";
         Assert.Contains("The console is not available at this address", await http.GetStringAsync("/console/"), StringComparison.Ordinal);
         foreach (var path in new[] { "/console/me", "/console/locks", "/console/cluster", "/console/tree", "/console/search?contains=a" })
             Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync(path)).StatusCode);

@@ -64,7 +64,8 @@ public sealed class LabTests : IDisposable
         await using var closed = await RunningServer.StartAsync(options => options with { LabDirectory = lab, Console = false });
         Assert.Equal(404, (await closed.SendAsync("GET", "/lab/")).Status);
         await using var open = await RunningServer.StartAsync(options => options with { LabDirectory = lab, Address = "0.0.0.0:0", InsecureListen = true });
-        Assert.Equal(403, (await open.SendAsync("GET", "/lab/")).Status);
+        Assert.Equal(200, (await open.SendAsync("GET", "/lab/")).Status);
+        Assert.Equal(403, (await RawHttp.SendAsync(open.Port, "GET", "/lab/", host: "10.0.0.7")).Status);
     }
 
     [Fact]

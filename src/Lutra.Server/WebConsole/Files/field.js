@@ -69,6 +69,17 @@ export function setText(field, text) {
 }
 
 /**
+ * Selects the first place that has a text in any case, if there is one.
+ * @param {Field} field
+ * @param {string} sought
+ */
+export function selectMatch(field, sought) {
+  const match = new RegExp(RegExp.escape(sought), 'iu').exec(field.text());
+  if (match?.[0])
+    field.select(match.index, match.index + match[0].length);
+}
+
+/**
  * Selects the line that a message names at its beginning, if it does.
  * @param {Field} field
  * @param {string} message

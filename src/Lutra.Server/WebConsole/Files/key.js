@@ -1,13 +1,14 @@
 // One key: its value to read and change, who wrote it, and its lease.
 
 import { mayWriteKey } from './access.js';
-import { dataAddress } from './address.js';
+import { dataAddress, filterOf } from './address.js';
 import { change, connection, get, isProblem, transact } from './api.js';
 import { decode, encode, field, show, toBase64, toUrl } from './bytes.js';
 import { copyButtons } from './copy.js';
 import { renderDifference } from './difference.js';
 import { actionButton, ask, clearMessages, confirmDiscard, copyButton, fill, h, tell, update } from './dom.js';
 import { renderValue, ValueEditor } from './editor.js';
+import { selectMatch } from './field.js';
 import { count, duration, messageOf } from './format.js';
 import { leaseLink } from './leases.js';
 import { warnOfLocks } from './locks.js';
@@ -210,6 +211,8 @@ export class KeyPane {
       })));
     } else if (!this.editor.element.isConnected) {
       fill(this.content, this.editor.element);
+      if (document.activeElement?.contains(this.content))
+        selectMatch(this.field, filterOf('search').trim());
     }
     this.#renderAbout();
     this.#renderConflict();

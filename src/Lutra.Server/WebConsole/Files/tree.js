@@ -262,6 +262,6 @@ export function keyLink(entry, prefixLength, attributes, sought = '') {
 
 /** @type {(text: string, sought: string) => unknown} */
 function marked(text, sought) {
-  const parts = sought ? text.split(new RegExp(`(${sought.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')})`, 'iu')) : [text];
+  const parts = sought ? text.split(new RegExp(`(${RegExp.escape(sought)})`, 'iu')) : [text];
   return parts.map((part, at) => at % 2 ? h('mark', {}, part) : part);
 }
