@@ -247,7 +247,7 @@ internal sealed class RaftState
     {
         Invariant.Holds(upTo <= Log.Released, "Only entries released for applying can be reported as applied.");
         if (upTo > Log.Applied)
-            Log.MarkApplied(upTo);
+            Log.MarkApplied(upTo, Role.FirstNeeded());
     }
 
     public void SnapshotInstalled(LogPosition position, Configuration configuration)

@@ -33,7 +33,7 @@ public sealed record RaftOptions
     /// <summary>The maximum number of reads that wait for a confirmation round or for the first commit of a term.</summary>
     public int PendingReadsMax { get; init; } = 65_536;
 
-    /// <summary>The size of the applied entries kept in memory, for followers that are slightly behind.</summary>
+    /// <summary>The maximum size of the applied entries that a leader keeps in memory for followers that are behind.</summary>
     public int WindowBytes { get; init; } = 8 * 1024 * 1024;
 
     /// <summary>

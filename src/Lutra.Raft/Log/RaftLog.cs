@@ -8,6 +8,9 @@ namespace Lutra.Raft.Log;
 /// </summary>
 internal sealed class RaftLog
 {
+    // Applied entries that no follower needs are kept only up to this size, so that most die young. A new leader sends these from memory.
+    private const int SpareBytesMax = 256 * 1024;
+
     private readonly EntryWindow window;
     private readonly WriteTracker writes;
     private readonly int windowBytes;
@@ -85,6 +88,7 @@ internal sealed class RaftLog
     {
         if (writes.Submitted >= Last.Index || !writes.MaySubmit(Terms))
             return;
+        target.EnsureCapacity(target.Count + (int)(Last.Index.Value - writes.Submitted.Value));
         for (var index = writes.Submitted.Next; index <= Last.Index; index = index.Next)
             target.Add(window[index]);
         writes.Submit(Last);
@@ -122,11 +126,14 @@ internal sealed class RaftLog
     }
 
     /// <summary>The state machine has applied everything up to <paramref name="upTo"/>. Drops what exceeds the limit.</summary>
-    public void MarkApplied(LogIndex upTo)
+    /// <param name="firstNeeded">The first entry that this node may have to send to another.</param>
+    public void MarkApplied(LogIndex upTo, LogIndex firstNeeded)
     {
         appliedBytesInWindow += SizeOf(Applied.Next, upTo);
         Applied = upTo;
         while (appliedBytesInWindow > windowBytes && window.First <= Applied)
+            DropFirst();
+        while (appliedBytesInWindow > SpareBytesMax && window.First < firstNeeded && window.First <= Durable)
             DropFirst();
     }
 

@@ -92,6 +92,18 @@ internal sealed class Leader : Role
         }
     }
 
+    public override LogIndex FirstNeeded()
+    {
+        var first = base.FirstNeeded();
+        foreach (var follower in followers.All)
+        {
+            if (follower.Matched < first && follower.IsLive(RaftState))
+                first = follower.Matched.Next;
+        }
+
+        return first;
+    }
+
     public override ProposeResult Propose(ReadOnlyMemory<byte> command)
     {
         if (transfer is not null)

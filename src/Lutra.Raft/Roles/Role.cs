@@ -20,6 +20,9 @@ internal abstract class Role(RaftState state)
 
     public abstract void Tick();
 
+    /// <summary>The first entry that a live follower of this node may lack.</summary>
+    public virtual LogIndex FirstNeeded() => RaftState.Log.Last.Index.Next;
+
     /// <summary>Handles a message of this term, or a vote request for a later one.</summary>
     public void Receive(Message message)
     {
