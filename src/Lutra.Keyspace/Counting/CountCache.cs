@@ -8,42 +8,51 @@ namespace Lutra.Keyspace.Counting;
 /// </summary>
 internal sealed class CountCache(ulong clearedAt)
 {
-    private const int CountsMax = 64;
+    // Each reader needs one count, so this is enough for thousands of them.
+    private const int SizeBytesMax = 1024 * 1024;
+    private const int OverheadBytes = 160;
     private const int KeyBytesMax = 1024;
 
     private readonly Lock gate = new();
-    private readonly Known[] known = new Known[CountsMax];
-    private int next;
+
+    // Under the gate. The queue has the same ranges as the dictionary, oldest first, and the size is their sum.
+    private readonly Dictionary<CountedRange, long> counts = [];
+    private readonly Queue<CountedRange> ranges = new();
+    private int sizeBytes;
 
     /// <summary>Identifies the history; see <see cref="StateRecord.ClearedAt"/>.</summary>
     public ulong ClearedAt => clearedAt;
 
     /// <summary>The number of live keys from <paramref name="from"/> to before <paramref name="end"/>, or null.</summary>
     /// <param name="end">Empty: the end of the store.</param>
-    public long? Find(long revision, ReadOnlySpan<byte> from, ReadOnlySpan<byte> end)
+    public long? Find(long revision, byte[] from, byte[] end)
     {
         lock (gate)
-        {
-            foreach (ref readonly var one in known.AsSpan())
-            {
-                if (one.Revision == revision && from.SequenceEqual(one.From) && end.SequenceEqual(one.End))
-                    return one.Count;
-            }
-        }
-
-        return null;
+            return counts.TryGetValue(new(revision, new KeyRange(from, end)), out var count) ? count : null;
     }
 
     public void Add(long revision, byte[] from, ReadOnlyMemory<byte> end, long count)
     {
         if (from.Length > KeyBytesMax || end.Length > KeyBytesMax)
             return;
+        var range = new CountedRange(revision, new KeyRange(from, end.ToArray()));
         lock (gate)
         {
-            known[next] = new Known(revision, from, end.ToArray(), count);
-            next = (next + 1) % CountsMax;
+            if (!counts.TryAdd(range, count))
+                return;
+            ranges.Enqueue(range);
+            sizeBytes += range.SizeBytes;
+            while (sizeBytes > SizeBytesMax)
+            {
+                var oldest = ranges.Dequeue();
+                counts.Remove(oldest);
+                sizeBytes -= oldest.SizeBytes;
+            }
         }
     }
 
-    private readonly record struct Known(long Revision, byte[]? From, byte[]? End, long Count);
+    private readonly record struct CountedRange(long Revision, KeyRange Keys)
+    {
+        public int SizeBytes => OverheadBytes + Keys.From.Length + Keys.End!.Value.Length;
+    }
 }
