@@ -9,6 +9,9 @@ namespace Lutra.Server.Transport.Http2.AspNet;
 /// <summary>The response of a stream as ASP.NET Core writes it.</summary>
 internal sealed class AspNetResponse : HttpResponseFeature, IHttpResponseBodyFeature
 {
+    private static readonly HeaderField Ok = new(":status", "200") { IsShared = true };
+    private static DateField lastDate = new(DateTimeOffset.UnixEpoch);
+
     private readonly Http2Stream stream;
     private readonly SegmentedBuffer unsent = new();
     private readonly Stack<(Func<object, Task> Run, object State)> starting = new();
@@ -62,11 +65,29 @@ internal sealed class AspNetResponse : HttpResponseFeature, IHttpResponseBodyFea
         while (starting.TryPop(out var callback))
             await callback.Run(callback.State);
         hasStarted = true;
-        Headers.Date = TimeProvider.System.GetUtcNow().ToString("r", CultureInfo.InvariantCulture);
+        var date = Volatile.Read(ref lastDate);
+        if (TimeProvider.System.GetUtcNow() is var now && now.ToUnixTimeSeconds() != date.Second)
+            Volatile.Write(ref lastDate, date = new DateField(now));
+        var status = StatusCode == StatusCodes.Status200OK ? Ok : new(":status", StatusCode.ToString(CultureInfo.InvariantCulture));
+        var fields = new List<HeaderField>(2 + Headers.Count) { status, date.Field };
+        foreach (var (name, values) in Headers)
+        {
+            foreach (var value in values)
+            {
+                // Fields that HTTP/2 forbids, such as Connection, are left out.
+                if (new HeaderField(name.ToLowerInvariant(), value ?? "") is { IsValid: true } field)
+                    fields.Add(field);
+            }
+        }
 
-        // Fields that HTTP/2 forbids, such as Connection, are left out.
-        var fields = Headers.SelectMany(static header => header.Value, static (header, value) => new HeaderField(header.Key.ToLowerInvariant(), value ?? ""));
-        return [new(":status", StatusCode.ToString(CultureInfo.InvariantCulture)), .. fields.Where(static field => field.IsValid)];
+        return [.. fields];
+    }
+
+    private sealed class DateField(DateTimeOffset time)
+    {
+        public long Second { get; } = time.ToUnixTimeSeconds();
+
+        public HeaderField Field { get; } = new("date", time.ToString("r", CultureInfo.InvariantCulture));
     }
 
     private sealed class BodyWriter(AspNetResponse response) : PipeWriter

@@ -4,7 +4,6 @@ using Lutra.Node.Admission;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using Microsoft.Extensions.Primitives;
 
 namespace Lutra.Server.Transport.Http2.AspNet;
 
@@ -20,6 +19,9 @@ internal sealed class AspNetStream(AspNetServer server, Http2Connection connecti
     public override bool Lingers => true;
 
     public CancellationToken RequestAborted { get => replacedToken ?? Aborted; set => replacedToken = value; }
+
+    // No route completes its response before it returns.
+    protected override bool ReturnsAfterResponse => true;
 
     protected override async Task HandleAsync()
     {
@@ -87,8 +89,11 @@ internal sealed class AspNetStream(AspNetServer server, Http2Connection connecti
     private IHeaderDictionary RequestHeaders()
     {
         IHeaderDictionary headers = new HeaderDictionary(Head.Fields.Length);
-        foreach (var (name, value) in Head.Fields.Where(static field => !field.IsPseudo))
-            headers[name] = StringValues.Concat(headers[name], Ascii.IsValid(value) ? value : Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(value)));
+        foreach (var (name, value) in Head.Fields)
+        {
+            if (name[0] != ':')
+                headers.Append(name, Ascii.IsValid(value) ? value : Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(value)));
+        }
 
         // etcd's clients send lists of addresses, the path of a socket or a custom name as the authority.
         var host = Head.Authority ?? headers.Host.ToString();
