@@ -24,6 +24,7 @@ return args switch
     ["users", var lutra, .. var rest] => await UsersBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["access-log", var lutra, .. var rest] => await AccessLogBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["compare", var lutra, .. var rest] => await CompareBench.RunAsync(lutra, rest),
+    ["stages", var lutra] => await StagesBench.RunAsync(lutra),
     ["cold", var lutra, .. var rest] => await new ColdBench(LoadOptions.Parse(rest)).RunAsync(lutra),
     ["aged", var lutra, .. var rest] => await AgedBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["peers", var lutra, .. var rest] => await PeersBench.RunAsync(lutra, rest),
@@ -45,7 +46,7 @@ return args switch
 static int Usage()
 {
     Console.Error.WriteLine("bench/run compare | kubernetes etcd | kubernetes lutra | recovery | scale | backup | noisy-neighbours | "
-        + "peers | growth | width | aged | cold | access-log | slow | json | "
+        + "peers | stages | growth | width | aged | cold | access-log | slow | json | "
         + "follow lag | follow cost | follow large | follow back | commit | caches | rest | lock | idle | watchers | leases | users");
     return 2;
 }

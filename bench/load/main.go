@@ -23,6 +23,7 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/connectivity"
 )
 
 var (
@@ -43,6 +44,7 @@ var (
 	limit     = flag.Int64("limit", 1000, "keys in one scan")
 	readFrac  = flag.Float64("read-frac", 0.8, "share of reads in mixed")
 	watchers  = flag.Int("watchers", 1000, "watchers on one key")
+	adaptive  = flag.Bool("default-windows", false, "the client's own flow control, which measures the bandwidth with pings")
 	window    = flag.Int64("window", 4, "watch: how many events the writer may run ahead of delivery")
 	batch     = flag.Int("batch", 100, "preload: puts in one txn (1: plain puts)")
 	ttl       = flag.Int64("ttl", 600, "lease seconds")
@@ -69,14 +71,17 @@ func (rawCodec) Unmarshal(b []byte, v interface{}) error {
 }
 
 func dial(ep string) *grpc.ClientConn {
-	c, err := grpc.Dial(ep, transportSecurity(),
-		grpc.WithInitialWindowSize(2<<20), grpc.WithInitialConnWindowSize(8<<20),
-		grpc.WithReadBufferSize(64<<10), grpc.WithWriteBufferSize(64<<10),
+	options := []grpc.DialOption{transportSecurity(),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: 3 * time.Millisecond, Multiplier: 1, MaxDelay: 3 * time.Millisecond},
 			MinConnectTimeout: 500 * time.Millisecond}),
 		grpc.WithDefaultCallOptions(grpc.ForceCodec(rawCodec{}), grpc.WaitForReady(true),
-			grpc.MaxCallRecvMsgSize(256<<20), grpc.MaxCallSendMsgSize(64<<20)))
+			grpc.MaxCallRecvMsgSize(256<<20), grpc.MaxCallSendMsgSize(64<<20))}
+	if !*adaptive {
+		options = append(options, grpc.WithInitialWindowSize(2<<20), grpc.WithInitialConnWindowSize(8<<20),
+			grpc.WithReadBufferSize(64<<10), grpc.WithWriteBufferSize(64<<10))
+	}
+	c, err := grpc.Dial(ep, options...)
 	if err != nil {
 		die(err)
 	}
@@ -94,7 +99,15 @@ func dialAll() []*grpc.ClientConn {
 	es := eps()
 	var cs []*grpc.ClientConn
 	for i := 0; i < *conns; i++ {
-		cs = append(cs, dial(es[i%len(es)]))
+		c := dial(es[i%len(es)])
+		if *conns > 100 { // Thousands of handshakes at once would time out and begin again.
+			ctx, cancel := context.WithTimeout(context.Background(), *callTO)
+			for state := c.GetState(); state != connectivity.Ready && c.WaitForStateChange(ctx, state); {
+				state = c.GetState()
+			}
+			cancel()
+		}
+		cs = append(cs, c)
 	}
 	return cs
 }

@@ -16,10 +16,10 @@ import (
 )
 
 var (
-	protocol = flag.String("protocol", "rest", "rest, grpc, nats or zookeeper")
+	protocol = flag.String("protocol", "rest", "rest, rest2, grpc, nats or zookeeper")
 	ports    = flag.String("ports", "", "of the nodes at 127.0.0.1")
 	pids     = flag.String("pids", "", "of the nodes, for their CPU time")
-	op       = flag.String("op", "put", "ready, fill, put, swap, get, local, watch or idle")
+	op       = flag.String("op", "put", "ready, fill, put, batch, swap, get, local, watch or idle")
 	clients  = flag.Int("clients", 200, "callers, each with one request at a time; a single one uses its connections in turn")
 	conns    = flag.Int("conns", 200, "connections, spread over the nodes")
 	duration = flag.Duration("time", 2*time.Second, "of the load")
@@ -58,6 +58,8 @@ func dial(i int, life time.Duration) (store, error) {
 	switch *protocol {
 	case "rest":
 		return rest{newHTTP(conn)}, nil
+	case "rest2":
+		return rest2{newHTTP2(conn)}, nil
 	case "grpc":
 		return etcd{newHTTP2(conn)}, nil
 	case "nats":

@@ -14,6 +14,7 @@ import (
 const (
 	keys       = 10000
 	valueBytes = 256
+	batchKeys  = 10
 	watchedKey = "watched"
 )
 
@@ -64,6 +65,13 @@ func (c *caller) call(s store, key int) (err error) {
 	switch *op {
 	case "put", "fill":
 		err = s.put(keyOf(key), c.nextValue(key))
+	case "batch":
+		var names []string
+		var values [][]byte
+		for ; len(names) < batchKeys; key = (key + *clients) % keys {
+			names, values = append(names, keyOf(key)), append(values, c.nextValue(key))
+		}
+		err = s.(batcher).putAll(names, values)
 	case "swap":
 		c.revision, err = s.swap(keyOf(c.id), c.nextValue(c.id), c.revision)
 	case "get", "local":
@@ -123,6 +131,9 @@ func runCalls() figures {
 		together(*clients, func(id int) { latencies[id] = callers[id].run(stores, end) })
 		return latencies
 	})
+	if *op == "batch" { // Each key counts as an operation.
+		result.PerSecond, result.CPUMicros = result.PerSecond*batchKeys, result.CPUMicros/batchKeys
+	}
 	must(os.WriteFile(*ledgerAt, ledger, 0o600))
 	return result
 }

@@ -25,6 +25,7 @@ internal sealed record ComparedWorkload(string Name, string Flags, int Operation
         new("scan-1000", "-op=scan -conns=10 -clients=20", 2_400, Keys),
         new("txn-cas", $"-op=txn-cas {Many} -keyspace=2000", 80_000),
         new("watch-fanout", "-op=watch -conns=10 -watchers=1000", 1_200),
+        new("watch-fleet", "-op=watch -conns=2000 -watchers=2000 -default-windows -window=1", 150),
         new("lease-grant", $"-op=lease-grant {Many}", 24_000),
         new("lease-keepalive", $"-op=lease-keepalive {Many}", 100_000),
         new("kube", "-op=kube -conns=9 -clients=200 -max-time=40s", Fill: KubeFill),
@@ -44,7 +45,7 @@ internal sealed record ComparedWorkload(string Name, string Flags, int Operation
         if (Fill is not null)
             await LoadGenerator.RunAsync(cluster, Fill);
         var total = Operations == 0 ? int.MaxValue : Operations;
-        var warmUp = Operations == 0 || Name == "watch-fanout" ? 0 : total / 20;
+        var warmUp = Operations == 0 || Name is "watch-fanout" or "watch-fleet" ? 0 : total / 20;
         var endpoints = RoundTripMillis > 0 ? (await LoadGenerator.FindLeaderAsync(cluster)).Followers : null;
         if (WarmUpSeconds > 0)
             await LoadGenerator.RunAsync(cluster, $"{Flags} -total={int.MaxValue} -max-time={WarmUpSeconds}s", endpoints);

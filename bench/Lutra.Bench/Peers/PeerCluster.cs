@@ -45,7 +45,7 @@ internal sealed class PeerCluster : IDisposable
 
     public Task<JsonElement> RunAsync(PeerWorkload workload, int seconds)
     {
-        var (_, operation, callers, connections) = Store.SharesConnections ? workload : workload.WithOwnConnections();
+        var (_, operation, callers, connections) = workload;
         return GenerateAsync(operation, seconds, $"-clients={callers}", $"-conns={connections}", $"-ledger={data.Path}/ledger");
     }
 

@@ -5,13 +5,18 @@ namespace Lutra.Bench.Peers;
 /// <param name="Configure">Writes the files of one node among all, and returns its command.</param>
 internal sealed record PeerStore(string Name, string Protocol, Func<PeerNode, PeerNode[], string[]> Configure)
 {
-    /// <summary>HTTP/1.1 carries one request at a time.</summary>
-    public bool SharesConnections => Protocol != "rest";
-
-    public bool IsLutra => Protocol is "rest" or "grpc";
+    public bool IsLutra => Protocol is "rest" or "rest2" or "grpc";
 
     /// <summary>How long the load must run until a JIT compiler has finished.</summary>
     public int WarmUpSeconds { get; init; }
+
+    /// <summary>HTTP/1.1 carries one request at a time, so it cannot share connections.</summary>
+    public bool Runs(PeerWorkload workload) => (Protocol, workload.Operation) switch
+    {
+        ("rest", _) => workload.Connections >= workload.Callers,
+        ("rest2", var operation) => operation != "watch",
+        (_, var operation) => operation != "batch",
+    };
 
     public static PeerStore Lutra(string name, string protocol, string program) => new(name, protocol, (node, all) =>
     [

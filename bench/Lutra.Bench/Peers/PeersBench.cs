@@ -54,10 +54,12 @@ internal sealed class PeersBench(PeerCluster[] clusters, PeerWorkload[] workload
     private static IEnumerable<PeerStore> StoresBeside(string lutra)
     {
         yield return PeerStore.Lutra("REST", "rest", lutra);
+        yield return PeerStore.Lutra("REST, HTTP/2", "rest2", lutra);
         yield return PeerStore.Lutra("gRPC", "grpc", lutra);
         if (Stores.Baseline is { } baseline)
         {
             yield return PeerStore.Lutra("baseline's REST", "rest", baseline);
+            yield return PeerStore.Lutra("baseline's HTTP/2", "rest2", baseline);
             yield return PeerStore.Lutra("baseline's gRPC", "grpc", baseline);
         }
 
@@ -110,15 +112,16 @@ internal sealed class PeersBench(PeerCluster[] clusters, PeerWorkload[] workload
 
         // The workloads alternate, because a JIT compiles again when it meets another kind of request.
         const int TurnSeconds = 2;
-        for (var turn = 0; turn * TurnSeconds <= cluster.Store.WarmUpSeconds; turn++)
-            await cluster.RunAsync(workloads[turn % workloads.Length], TurnSeconds);
+        var own = Array.FindAll(workloads, cluster.Store.Runs);
+        for (var turn = 0; own.Length > 0 && turn * TurnSeconds <= cluster.Store.WarmUpSeconds; turn++)
+            await cluster.RunAsync(own[turn % own.Length], TurnSeconds);
     }
 
     private async Task RunRoundAsync(PeerCluster[] order, int seconds)
     {
         foreach (var workload in workloads)
         {
-            foreach (var cluster in order)
+            foreach (var cluster in order.Where(cluster => cluster.Store.Runs(workload)))
                 runs.Add((cluster, workload, await cluster.RunAsync(workload, seconds)));
         }
     }
@@ -129,7 +132,8 @@ internal sealed class PeersBench(PeerCluster[] clusters, PeerWorkload[] workload
         foreach (var workload in workloads)
         {
             var figures = runs.Where(run => run.Workload == workload).ToLookup(run => run.Cluster, run => run.Figures.Figure(figure));
-            WriteRow($"`{workload.Name}`", [.. clusters.Select(cluster => Measurement.MedianOf(figures[cluster]))], format, moreIsBetter);
+            var medians = clusters.Select(cluster => Measurement.MedianOf(figures[cluster].DefaultIfEmpty(double.NaN)));
+            WriteRow($"`{workload.Name}`", [.. medians], format, moreIsBetter);
         }
     }
 
@@ -139,14 +143,14 @@ internal sealed class PeersBench(PeerCluster[] clusters, PeerWorkload[] workload
         Console.WriteLine($"|{string.Concat(Enumerable.Repeat(" --- |", clusters.Length + 1))}");
     }
 
-    /// <summary>A figure of Lutra is bold if another store is equal or better.</summary>
+    /// <summary>A figure of Lutra is bold if another store is equal or better. NaN leaves a cell empty.</summary>
     private void WriteRow(string title, double[] figures, string format, bool moreIsBetter = false)
     {
         double[] rivals = [.. figures.Where((_, at) => !clusters[at].Store.IsLutra)];
         var cells = figures.Select((figure, at) =>
         {
             var isLost = clusters[at].Store.IsLutra && rivals.Any(rival => moreIsBetter ? rival >= figure : rival <= figure);
-            var text = figure.ToString(format, CultureInfo.InvariantCulture);
+            var text = double.IsNaN(figure) ? "" : figure.ToString(format, CultureInfo.InvariantCulture);
             return isLost ? $"**{text}**" : text;
         });
         Console.WriteLine($"| {title} | {string.Join(" | ", cells)} |");

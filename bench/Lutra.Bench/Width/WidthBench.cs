@@ -49,10 +49,12 @@ internal sealed class WidthBench(string lutra, RealCluster cluster, int keys)
         var bench = new WidthBench(lutra, cluster, keys);
         await bench.MeasureListingsAsync();
         await bench.MeasureOtherShapesAsync();
+        await bench.MeasureRepairsAsync();
         await bench.MeasureLargeValuesAsync();
         await bench.MeasureReviewsAsync();
         await bench.MeasureOptionsAsync();
         await bench.MeasureUpdatesAsync();
+        await bench.MeasureFullQuotaAsync();
         await bench.MeasureUsersAsync();
         return bench.costs;
     }
@@ -104,7 +106,23 @@ internal sealed class WidthBench(string lutra, RealCluster cluster, int keys)
         await ManyAsync(keys, async number => await client.PutAsync($"lines/{number}", lines));
         await CommandAsync("get --prefix of values with many lines", "get --prefix lines/");
         await ManyAsync(keys, async number => await client.PutAsync($"leased/{number}", "value", TimeSpan.FromHours(1)));
-        await CommandAsync("export of keys that each have a lease", "export --prefix leased/");
+        await CommandAsync("export of keys that each have a lease", "export --prefix leased/ leased.jsonl");
+        await CommandAsync("del --prefix of those", "del --prefix leased/ --yes");
+        await CommandAsync("import of keys that each have a time to live", "import leased.jsonl");
+    }
+
+    private async Task MeasureRepairsAsync()
+    {
+        await ManyAsync(keys, async number => await client.PutAsync($"repaired/{number}", "good"));
+        var good = await client.PutAsync("mark", "");
+        await ManyAsync(keys, async number => await client.PutAsync($"repaired/{number}", "bad"));
+        await CommandAsync("revert of overwritten keys", $"revert --prefix repaired/ --to {good.Revision} --yes");
+        await CallsAsync("readers of those in pages, each at its own revision", () => ManyAsync(Callers * 2, async reader =>
+        {
+            var page = Do.GetPrefix("repaired/") with { Revision = new(good.Revision.Value + reader), Limit = 500, KeysOnly = true };
+            while (await client.RangeAsync(page) is { More: true, KeyValues: [.., var last] })
+                page = page with { Range = page.Range with { From = (byte[])[.. last.Key.Span, 0] } };
+        }));
     }
 
     private async Task MeasureLargeValuesAsync()
@@ -125,6 +143,8 @@ internal sealed class WidthBench(string lutra, RealCluster cluster, int keys)
         await File.WriteAllTextAsync(Path.Combine(cluster.Folder, "shop.json"), JsonOf(settings, "the new value"));
         await CommandAsync("apply, with its review, on a terminal", "apply shop.json --prefix shop/ --yes", isOnTerminal: true);
         await CommandAsync("cp, with its review", "cp shop/ copy/ --yes");
+        await CommandAsync("run with those settings", "run --prefix shop/ -- true");
+        await CommandAsync("run with their file", "run --file shop.json -- true");
     }
 
     private Task MeasureOptionsAsync() => CallsAsync($"{Reloads} changes of those settings, tried on a host's options", async () =>
@@ -155,6 +175,20 @@ internal sealed class WidthBench(string lutra, RealCluster cluster, int keys)
             await client.PutAsync($"stock/{number}", """{"Count":1,"Place":"top shelf"}""");
             await client.UpdateJsonAsync<Stock>($"stock/{number}", stock => new Stock(stock!.Count + 1));
         }));
+        Stock[] stocks = [.. Enumerable.Range(0, keys).Select(count => new Stock(count))];
+        await CallsAsync($"{Reloads} puts and gets of a JSON list", () => ManyAsync(Reloads, async number =>
+        {
+            await client.PutJsonAsync($"list/{number}", stocks);
+            await client.GetJsonAsync<Stock[]>($"list/{number}");
+        }));
+    }
+
+    private async Task MeasureFullQuotaAsync()
+    {
+        await File.WriteAllTextAsync(Path.Combine(cluster.Folder, "quotas.yaml"), "quotas: [{prefix: binary/, bytes: 1}]");
+        await CommandAsync("auth apply of a quota that is already full", "auth apply quotas.yaml --yes");
+        await CallsAsync("locks in that prefix", () => ManyAsync(
+            keys / 10, async number => await (await client.Locks.AcquireAsync($"binary/locks/{number}")).DisposeAsync()));
     }
 
     private async Task MeasureUsersAsync()
