@@ -283,7 +283,7 @@ internal sealed class CallerNode : ILutraClient
         return await request.RunAsync(Client, cancellationToken).ConfigureAwait(false);
     }
 
-    private ValueTask<OperationResult> WriteAsync(Operation operation, WriteOptions options, CancellationToken cancellationToken) =>
+    internal ValueTask<OperationResult> WriteAsync(Operation operation, WriteOptions options, CancellationToken cancellationToken) =>
         RunAsync(new(operation, Client, Write: options, IsRevert: IsReverting), OperationRunner.WriteAsync, cancellationToken);
 
     private ValueTask<TResult> RunAsync<TResult>(

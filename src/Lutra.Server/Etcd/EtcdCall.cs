@@ -107,11 +107,9 @@ internal sealed class EtcdCall(
             return ValueTask.CompletedTask;
         var who = AuthenticateAsync(Record, showsData: !method.IsNodeStatus);
         if (!who.IsCompletedSuccessfully)
-            return LaterAsync(who);
+            return CheckAccessAsync(method, who);
         CheckAccess(method, who.Result);
         return ValueTask.CompletedTask;
-
-        async ValueTask LaterAsync(ValueTask<CallerNode> asked) => CheckAccess(method, await asked);
     }
 
     /// <summary>
@@ -131,6 +129,8 @@ internal sealed class EtcdCall(
     // Lutra's client also gets the leader, to retry there.
     private GrpcException WithLeaderHint(EtcdError refusal, string detail) =>
         new(refusal) { Refusal = new LutraException(LutraError.Unavailable, detail) { Leader = node.LeaderElsewhere } };
+
+    private async ValueTask CheckAccessAsync(EtcdMethod method, ValueTask<CallerNode> caller) => CheckAccess(method, await caller);
 
     private void CheckAccess(EtcdMethod method, CallerNode caller)
     {

@@ -64,7 +64,7 @@ internal static class KvService
     private static async ValueTask WriteAsync(EtcdCall call, PutOperation put)
     {
         var options = call.WriteOptions;
-        SendHeader(call, await call.Node.PutAsync(put, options, EndOf(call, put, options)));
+        SendHeader(call, await call.Node.WriteAsync(put, options, EndOf(call, put, options)));
     }
 
     private static ValueTask DeleteAsync(EtcdCall call, ReadOnlyMemory<byte> request)

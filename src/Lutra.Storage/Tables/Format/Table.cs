@@ -222,8 +222,9 @@ internal sealed class Table
     {
         if (FindCached(handle) is { } cached)
             return cached;
-        var bypasses = LookupScope.IsSampling || (LookupScope.IsDetached && cache.Latency is { IsSlow: true });
-        if (!bypasses)
+        if (LookupScope.Sample is { } sample)
+            return handle.IsLarge ? ReadIntoHeap(handle, lastKey, lastVersion) : ReadIntoSample(sample, handle, lastKey, lastVersion);
+        if (!LookupScope.IsDetached || cache.Latency is not { IsSlow: true })
             return ReadChild(handle, lastKey, lastVersion);
         if (bypassed is { } last && last.Offset == handle.Offset)
             return last.Block;
@@ -277,10 +278,20 @@ internal sealed class Table
         return Expect(Block.Parse(bytes, Path, handle.Offset), handle, lastKey, lastVersion);
     }
 
+    private Block ReadIntoSample(SampleMemory sample, BlockHandle handle, ReadOnlySpan<byte> lastKey, ulong lastVersion)
+    {
+        if (sample.Find(Record.Number, handle.Offset) is { } known)
+            return known;
+        CheckPlace(handle, BlockBytesMax);
+        var bytes = sample.Next(handle.LengthBytes);
+        ReadMissed(bytes, handle);
+        return sample.Add(Record.Number, handle.Offset, Expect(Block.Parse(bytes, Path, handle.Offset), handle, lastKey, lastVersion));
+    }
+
     /// <summary>All misses of requests are timed, even without room in the cache. Fast ones of long work would hide them.</summary>
     private void ReadMissed(Span<byte> target, BlockHandle handle)
     {
-        if (!LookupScope.IsSampling)
+        if (LookupScope.Sample is null)
             cache.Misses.Add();
         var began = cache.Latency?.Start() ?? 0;
         ReadInto(target, handle);

@@ -25,6 +25,7 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
     private const int EntriesPerBlock = 16;
 
     private readonly long entryCount = view.TableEntries;
+    private readonly SampleMemory memory = new();
 
     // In blocks.
     private readonly RunSpace[] runs = new RunSpace[view.RunCount];
@@ -66,14 +67,15 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
     {
         if (LengthBytes == 0)
             return Work.Finished;
-        LookupScope.IsSampling = true;
+        LookupScope.Sample = memory;
         try
         {
             LookAt((long)((looks++ + 0.5) * LengthBytes / LooksMax));
         }
         finally
         {
-            LookupScope.IsSampling = false;
+            LookupScope.Sample = null;
+            memory.Reset();
         }
         return looks == LooksMax ? Work.Finished : Work.Unfinished;
     }

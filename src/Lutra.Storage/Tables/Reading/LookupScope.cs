@@ -14,9 +14,9 @@ internal readonly ref struct LookupScope(BlockCache? cache)
     /// <summary>Whether this thread is making a lookup of a detached view.</summary>
     public static bool IsDetached => depth > 0;
 
-    /// <summary>Whether this thread's lookups are those of a sample, whose blocks nobody is likely to read again.</summary>
+    /// <summary>Set while this thread's lookups are those of a sample.</summary>
     [field: ThreadStatic]
-    public static bool IsSampling { get; set; }
+    public static SampleMemory? Sample { get; set; }
 
     /// <summary>Makes a value that the lookup has found valid for as long as the view.</summary>
     public ReadOnlyMemory<byte> Keep(ReadOnlyMemory<byte> value) => cache is null ? value : value.ToArray();
