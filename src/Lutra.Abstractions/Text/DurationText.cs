@@ -66,7 +66,7 @@ internal static class DurationText
 
         if (seconds > TimeSpan.FromDays(DaysMax).TotalSeconds)
             return false;
-        duration = TimeSpan.FromSeconds(seconds);
+        duration = TimeSpan.FromTicks((long)Math.Round(seconds * TimeSpan.TicksPerSecond));
         return true;
     }
 }

@@ -45,6 +45,18 @@ public sealed class OptionTableTests
         rows.Where(option => option.Etcd != option.Key), option => Assert.NotNull(EtcdFlags.Find(option.Etcd.Split('=')[0])));
 
     [Theory]
+    [InlineData("election-timeout", "3000", 3000)]
+    [InlineData("election-timeout", "3s", 3000)]
+    [InlineData("election-timeout", "1.1s", 1100)]
+    [InlineData("heartbeat-interval", "290ms", 290)]
+    [InlineData("election-timeout", "2m", null)]
+    [InlineData("auth-token-ttl", "1h", 3600)]
+    [InlineData("auth-token-ttl", "1500ms", null)]
+    [InlineData("bcrypt-cost", "10s", null)]
+    public void A_time_may_have_a_unit(string key, string text, int? number) =>
+        Assert.Equal($"{number}", $"{rows.Single(row => row.Key == key).Parse(text)}");
+
+    [Theory]
     [InlineData("leader-priority", -101, -100, 100, 101)]
     [InlineData("heartbeat-interval", 9, 10, 200, 201)]
     [InlineData("election-timeout", 499, 500, 60_000, 60_001)]

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Client;
+using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Cli.Screen;
 
@@ -13,11 +14,7 @@ internal sealed class TopCommand : ClientCommand
 
     private static readonly TimeSpan FrameTime = TimeSpan.FromMilliseconds(100);
 
-    private readonly Option<int?> interval = new("--interval")
-    {
-        Description = "The refresh interval in seconds [default: 1; without a terminal: print once]",
-        HelpName = "SECONDS",
-    };
+    private readonly DurationOption interval = new("--interval", "The refresh interval [default: 1s; without a terminal: print once]");
 
     private TopCommand()
         : base("top", "Shows the cluster live: members, load, disks, and what is wrong")
@@ -30,7 +27,7 @@ internal sealed class TopCommand : ClientCommand
 
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
-        var seconds = parsed.GetValue(interval);
+        var seconds = parsed.GetValue(interval)?.TotalSeconds;
         if (seconds is < 1 or > SecondsMax)
             throw new LutraException(LutraError.InvalidArgument, $"--interval is {seconds}, but must be from 1 to {SecondsMax} seconds.");
         await using var reports = ReportsOf(parsed);

@@ -59,19 +59,29 @@ internal sealed class NumberOption<T> : OptionInfo<T>
     /// <summary>What the command line accepts, and the type can hold.</summary>
     public OptionBounds Accepted => Bounds!.OnCommandLine with { Max = Math.Min(Bounds.Max, long.CreateChecked(T.MaxValue)) };
 
-    public override string Expected =>
-        IsSize ? $"a number of bytes, with or without a unit such as MiB, {Accepted}" : $"an integer {Accepted}";
-
-    private bool IsSize => Bounds!.Unit == OptionUnit.Bytes;
+    public override string Expected => Bounds!.Unit switch
+    {
+        OptionUnit.Bytes => $"a number of bytes, with or without a unit such as MiB, {Accepted}",
+        OptionUnit.Milliseconds or OptionUnit.Seconds => $"an integer {Accepted}, or such a duration with a unit, as in 3s",
+        _ => $"an integer {Accepted}",
+    };
 
     public override object? Parse(string text) =>
-        (IsSize ? ByteSize.TryParse(text, out var number) : SettingNumber.TryParse(text, out number)) && Accepted.Contains(number)
-            ? T.CreateChecked(number)
-            : null;
+        NumberIn(text) is { } number && Accepted.Contains(number) ? T.CreateChecked(number) : null;
 
     public override string? ErrorIn(OptionValues values, OptionNames names) => ErrorOf(long.CreateChecked(values.Get(this)), names);
 
     protected override string Format(T value) => Bounds!.Text(long.CreateChecked(value));
+
+    private static long? CountOf(TimeSpan time, long unitTicks) => time.Ticks % unitTicks == 0 ? time.Ticks / unitTicks : null;
+
+    private long? NumberIn(string text) => Bounds!.Unit switch
+    {
+        OptionUnit.Bytes => ByteSize.TryParse(text, out var bytes) ? bytes : null,
+        OptionUnit.Milliseconds when DurationText.TryParse(text, out var time) => CountOf(time, TimeSpan.TicksPerMillisecond),
+        OptionUnit.Seconds when DurationText.TryParse(text, out var time) => CountOf(time, TimeSpan.TicksPerSecond),
+        _ => SettingNumber.TryParse(text, out var number) ? number : null,
+    };
 }
 
 /// <summary>A time with a unit, such as 5s or 7d.</summary>
