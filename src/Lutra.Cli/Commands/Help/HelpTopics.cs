@@ -167,8 +167,8 @@ internal static class HelpTopics
         ["compact"] = new(
             ["lutra compact 1200", "lutra compact --keep 1000"],
             "0 done; 1 the revision is already compacted, or in the future; 5 not done; 7 unknown.",
-            "Keys keep their current value. Reads and watches from before the revision fail afterwards. Prints the revision. To compact regularly, start the nodes with "
-            + "--auto-compaction-retention."),
+            "Keys keep their current value. Reads and watches from before the revision fail afterwards. Prints the revision. "
+            + "Nodes also compact by themselves, as --auto-compaction-retention and --auto-compaction-size say."),
         ["lease"] = new(["lutra lease grant 60", "lutra put session alice --lease 7"]),
         ["lease grant"] = new(["lutra lease grant 60", "lutra lease grant 10m --id 7"], Writes),
         ["lease keep-alive"] = new(["lutra lease keep-alive 7          # until Ctrl+C", "lutra lease keep-alive 7 --once"], "0; 3 no such lease; 5 no server available."),

@@ -17,8 +17,9 @@ public sealed class ListenException : IOException
     public override string ToString() => $"{GetType()}: {Message}";
 
     internal static ListenException NotLoopback(ListenAddress address, OptionNames names) => new(
-        $"{address} is reachable from other machines without TLS, so anyone who can connect could read and write all data. Listen on localhost, or "
-        + $"set {names[OptionTable.InsecureListen]} if the network is trusted.",
+        $"{address} is reachable from other machines without TLS, so anyone who can connect could read and write all data. "
+        + $"Enable TLS and users{(names.IsEmbedded ? "" : ", for which 'lutra init' writes all files")}, or listen on localhost. "
+        + $"If the network is trusted, set {names[OptionTable.InsecureListen]} instead.",
         null);
 
     internal static ListenException Refused(string message) => new(message, null);
