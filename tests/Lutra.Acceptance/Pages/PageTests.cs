@@ -16,6 +16,7 @@ public sealed class PageTests
         ("docs/etcd/containers.md", "", "They need Docker or a kubelet. tests/hosts runs them."),
         ("docs/etcd/kubernetes.md", "kube-apiserver ", "It needs nine nodes and a control plane. No test runs it."),
         ("docs/operating/two-sites.md", "lutra serve --id=3 --peer-addr", "ThirdVoterTests runs it beside embedded nodes."),
+        ("docs/operating/members.md", "lutra serve --id=1 --addr", "The page about two sites runs the same command."),
         ("docs/operating/kubernetes.md", "", "They need Kubernetes. The tests in Deployments run most of them."),
         ("docs/operating/upgrading.md", "systemctl ", "It needs systemd. tests/hosts runs it."),
         ("docs/design/testing.md", "", "They run the tests."),
