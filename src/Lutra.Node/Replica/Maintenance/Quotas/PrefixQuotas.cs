@@ -17,7 +17,7 @@ internal sealed class PrefixQuotas(QuotaAccounts accounts, GrowthLookups lookups
     /// <summary>The margin is a tenth of the quota.</summary>
     private const int MarginDivisor = 10;
 
-    /// <summary>An undo or a revert may fill this multiple of the quota, as it may in the whole store.</summary>
+    /// <summary>An undo or a revert may fill this multiple of the quota, because it can restore keys before it deletes others.</summary>
     private const int RevertFactor = 2;
 
     // Those of the command that is being checked.
