@@ -1,4 +1,4 @@
-using Lutra.Cli.Output;
+using Lutra.Abstractions.Text;
 using Lutra.Settings.Rollouts;
 
 namespace Lutra.Cli.Commands.Programs.Rollouts;
@@ -32,7 +32,7 @@ internal sealed record Observation(RolloutState State, SettingsVersion Current, 
 /// Decides which settings a replica should have, by comparing the current ones with the last good and the failed ones. It only reads the
 /// store; <see cref="ReplicaReview"/> acts on its answers. The replica makes one call at a time.
 /// </summary>
-internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, Registration registration)
+internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, Registration registration, IReplicaHost host)
 {
     // The settings from which this replica had to go back. While a failure stands, they are not tried again.
     private readonly List<SettingsVersion> unusable = [];
@@ -45,8 +45,7 @@ internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, 
 
     /// <summary>Returns the last good settings if possible, and a change to try before them if the whole service is stopped.</summary>
     /// <exception cref="LutraException">The rollout has halted at the current settings, and there are no earlier ones.</exception>
-    public async Task<(SettingsVersion Settings, PendingChange? Change)> FirstSettingsAsync(
-        FallbackFile? fallback, CancellationToken cancellationToken)
+    public async Task<(SettingsVersion Settings, PendingChange? Change)> FirstSettingsAsync(CancellationToken cancellationToken)
     {
         // A replica records the good revision before it reports that it serves, so the reports are read first.
         var others = await registration.ReadOthersAsync(cancellationToken);
@@ -58,7 +57,7 @@ internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, 
             var hasFailed = state.Failure is { } failure && await HasFailedAsync(current, failure, cancellationToken);
             if (isStopped && !hasFailed && current.Fault is null)
                 return (good, new PendingChange(current, state with { Failure = null }, PrecedesReplica: true));
-            ErrorOutput.Hint($"Starting with the settings of revision {good.Revision}, the last good one.");
+            host.Inform($"Starting with the settings of revision {good.Revision}, the last good one.");
             return (good, null);
         }
 
@@ -67,17 +66,17 @@ internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, 
         if ((good.Fault is not null || state.Good == 0) && state.Failure is { } standing
             && await HasFailedAsync(current, standing, cancellationToken))
         {
-            var halted = store.ExplainHalt(ResultWriter.Text($"{standing}"));
-            return (fallback?.Load(halted, failed: current).ToVersion() ?? throw halted, null);
+            var halted = store.ExplainHalt(PrintableText.Of($"{standing}"));
+            return (host.LoadFallback(halted, failed: current) ?? throw halted, null);
         }
 
         // It is normal that the last good revision is compacted when the settings have not changed for a while.
         if (good.Fault is not null && (state.Failure is not null || others.All(other => other.State != ReplicaReport.Ready)))
-            ErrorOutput.Note($"The last good revision, {good.Revision}, cannot be read. Starting with the current settings.");
+            host.Warn($"The last good revision, {good.Revision}, cannot be read. Starting with the current settings.");
         return (current, null);
     }
 
-    public async Task<Observation> ObserveAsync(ProgramRun program, CancellationToken cancellationToken)
+    public async Task<Observation> ObserveAsync(IReplicaProgram program, CancellationToken cancellationToken)
     {
         var (state, current) = await ReadAsync(cancellationToken);
         return new Observation(state, current, current.IsSameAs(program.Settings), program.IsReady);
@@ -110,7 +109,7 @@ internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, 
     }
 
     /// <summary>Returns the settings that the replica should try, if any.</summary>
-    public async Task<PendingChange?> FindChangeAsync(Observation seen, ProgramRun program, CancellationToken cancellationToken)
+    public async Task<PendingChange?> FindChangeAsync(Observation seen, IReplicaProgram program, CancellationToken cancellationToken)
     {
         var next = seen.HasCurrent ? null : seen.Current;
         if (seen.State.Failure is not null)
@@ -151,7 +150,7 @@ internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, 
     }
 
     // A replica that serves nothing, or serves from its file, still catches up with the last good settings.
-    private async Task<SettingsVersion?> FindRecoveryAsync(ProgramRun program, RolloutState state, CancellationToken cancellationToken)
+    private async Task<SettingsVersion?> FindRecoveryAsync(IReplicaProgram program, RolloutState state, CancellationToken cancellationToken)
     {
         if (state.Good == 0 || (program.IsReady && !program.Settings.IsFromFile))
             return null;

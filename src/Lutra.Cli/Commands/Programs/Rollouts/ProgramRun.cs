@@ -6,7 +6,7 @@ using Lutra.Settings.Rollouts;
 namespace Lutra.Cli.Commands.Programs.Rollouts;
 
 /// <summary>One run of a replica's program, and whether it has become ready. Disposing stops it gracefully.</summary>
-internal sealed class ProgramRun : IAsyncDisposable
+internal sealed class ProgramRun : IReplicaProgram, IAsyncDisposable
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
@@ -32,7 +32,6 @@ internal sealed class ProgramRun : IAsyncDisposable
         Verdict = JudgeAsync(options);
     }
 
-    /// <summary>It may be replaced by a later reading of the same variables.</summary>
     public SettingsVersion Settings { get; set; }
 
     /// <inheritdoc cref="Supervisor.RunAsync"/>
@@ -41,7 +40,8 @@ internal sealed class ProgramRun : IAsyncDisposable
     /// <summary>Why the program did not become ready in time, or null if it did.</summary>
     public Task<string?> Verdict { get; }
 
-    /// <summary>Checks go on after a bad verdict, so this can still become true.</summary>
+    public bool HasExited => Exit.IsCompleted;
+
     public bool IsReady => readiness is { IsCompletedSuccessfully: true, Result: true };
 
     /// <summary>Whether the program went on running for <see cref="RolloutOptions.MinServing"/> after it became ready.</summary>

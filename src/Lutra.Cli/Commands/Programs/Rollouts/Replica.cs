@@ -2,6 +2,7 @@ using Lutra.Cli.Output;
 using Lutra.Cli.Supervision;
 using Lutra.Client.Connections;
 using Lutra.Recipes.Failures;
+using Lutra.Settings.Documents;
 using Lutra.Settings.Rollouts;
 
 namespace Lutra.Cli.Commands.Programs.Rollouts;
@@ -10,7 +11,7 @@ namespace Lutra.Cli.Commands.Programs.Rollouts;
 /// Runs a program, restarts it in its turn, and records the verdict. Between stopping the program and having it ready again, it never
 /// waits for the store.
 /// </summary>
-internal sealed class Replica : IAsyncDisposable
+internal sealed class Replica : IReplicaHost, IAsyncDisposable
 {
     private static readonly TimeSpan CrashReadTimeout = TimeSpan.FromSeconds(5);
 
@@ -30,8 +31,8 @@ internal sealed class Replica : IAsyncDisposable
     {
         (this.store, this.fallback, this.options, this.supervisor) = (store, fallback, options, supervisor);
         registration = new Registration(store) { IsSteady = () => program is { IsSteady: true } };
-        finder = new ChangeFinder(store, history, registration);
-        turns = new TurnQueue(store, history, new ReplicaReview(finder, store, registration, fallback), registration, options);
+        finder = new ChangeFinder(store, history, registration, this);
+        turns = new TurnQueue(store, history, new ReplicaReview(finder, store, registration, this), registration, options, this);
     }
 
     public static async Task<ExitCode> RunAsync(
@@ -59,13 +60,21 @@ internal sealed class Replica : IAsyncDisposable
         await registration.DisposeAsync();
     }
 
+    void IReplicaHost.Inform(string message) => ErrorOutput.Hint(message);
+
+    void IReplicaHost.Warn(string message) => ErrorOutput.Note(message);
+
+    void IReplicaHost.SaveFallback(StoredSettings[] layers) => fallback?.Save(layers);
+
+    SettingsVersion? IReplicaHost.LoadFallback(LutraException cause, SettingsVersion failed) => fallback?.Load(cause, failed).ToVersion();
+
     // Returns the settings to start with, unless there is a turn to take first.
     private async Task<(SettingsVersion Settings, Turn? Turn)> JoinAsync()
     {
         try
         {
             await registration.RegisterAsync(supervisor.Stopping);
-            var (settings, change) = await finder.FirstSettingsAsync(fallback, supervisor.Stopping);
+            var (settings, change) = await finder.FirstSettingsAsync(supervisor.Stopping);
             return (settings, change is null ? null : await turns.FirstAsync(change, settings, supervisor.Stopping));
         }
         catch (LutraException failure) when (fallback is not null && HttpConnections.IsOutage(failure))

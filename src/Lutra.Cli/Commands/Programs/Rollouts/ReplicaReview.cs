@@ -1,4 +1,4 @@
-using Lutra.Cli.Output;
+using Lutra.Abstractions.Text;
 using Lutra.Settings.Rollouts;
 
 namespace Lutra.Cli.Commands.Programs.Rollouts;
@@ -7,19 +7,19 @@ namespace Lutra.Cli.Commands.Programs.Rollouts;
 /// Records what <see cref="ChangeFinder"/> concludes about a running program: in the fallback file, in the rollout's keys and in the
 /// replica's report. A review may fail at any point, because the next one starts from the store again. The replica runs one at a time.
 /// </summary>
-internal sealed class ReplicaReview(ChangeFinder finder, RolloutStore store, Registration registration, FallbackFile? fallback)
+internal sealed class ReplicaReview(ChangeFinder finder, RolloutStore store, Registration registration, IReplicaHost host)
 {
     // The program that was ready at the previous review, if any.
-    private ProgramRun? lastReady;
+    private IReplicaProgram? lastReady;
 
     /// <summary>Reports the replica's state, and returns the settings that it should try, if any.</summary>
-    public async Task<PendingChange?> RunAsync(ProgramRun program, CancellationToken cancellationToken)
+    public async Task<PendingChange?> RunAsync(IReplicaProgram program, CancellationToken cancellationToken)
     {
         var seen = await finder.ObserveAsync(program, cancellationToken);
         if (seen.HasCurrent)
             program.Settings = program.Settings.IsFromFile ? seen.Current : seen.Current with { Revision = program.Settings.Revision };
         if (seen.IsReady)
-            fallback?.Save(program.Settings.Layers);
+            host.SaveFallback(program.Settings.Layers);
 
         if (seen.State.Failure is { } ended && !await finder.HasFailedAsync(seen.Current, ended, cancellationToken))
         {
@@ -43,17 +43,17 @@ internal sealed class ReplicaReview(ChangeFinder finder, RolloutStore store, Reg
         if (seen.State.Failure is null)
             finder.ForgetUnusable();
         var change = await finder.FindChangeAsync(seen, program, cancellationToken);
-        if (!program.Exit.IsCompleted)
+        if (!program.HasExited)
             await ReportAsync(seen, seen.ReplicaState(change), program.Settings.Revision, cancellationToken);
         else if (change is null && !seen.HasCurrent)
-            ErrorOutput.Note($"The current settings are not tried, because they have failed. {ResultWriter.Text($"{seen.State.Failure}")}");
+            host.Warn($"The current settings are not tried, because they have failed. {PrintableText.Of($"{seen.State.Failure}")}");
         return change;
     }
 
     private async Task ReportAsync(Observation seen, string state, long revision, CancellationToken cancellationToken)
     {
         if (state == ReplicaReport.Halted && registration.Report.State != state)
-            ErrorOutput.Note($"The program keeps its settings until the next change. {ResultWriter.Text($"{seen.State.Failure}")}");
+            host.Warn($"The program keeps its settings until the next change. {PrintableText.Of($"{seen.State.Failure}")}");
         registration.Report = new(registration.Report.Name, state, revision, seen.State.Request, seen.IsReady);
         await registration.PublishAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

@@ -4,12 +4,6 @@ using Lutra.Cli.Input;
 
 namespace Lutra.Cli.Commands.Programs.Rollouts;
 
-internal sealed record RolloutOptions(
-    string Prefix, TimeSpan Grace, TimeSpan MinReady, string? Check, TimeSpan CheckTimeout, TimeSpan MinServing)
-{
-    public TimeSpan ReadyTimeout => MinReady + CheckTimeout;
-}
-
 /// <summary>The options of <c>lutra run</c> for rollouts.</summary>
 internal sealed class RolloutFlags
 {

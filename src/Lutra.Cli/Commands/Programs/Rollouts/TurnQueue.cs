@@ -1,6 +1,5 @@
 using System.Diagnostics;
-using Lutra.Cli.Input;
-using Lutra.Cli.Output;
+using System.Text;
 using Lutra.Recipes.Failures;
 using Lutra.Recipes.Locks;
 using Lutra.Settings.Rollouts;
@@ -30,7 +29,7 @@ internal sealed record Turn(SettingsVersion Settings, SettingsVersion Previous, 
 /// nothing goes first. It also does all that needs the store before a program is stopped.
 /// </summary>
 internal sealed class TurnQueue(
-    RolloutStore store, SettingsHistory history, ReplicaReview review, Registration registration, RolloutOptions options)
+    RolloutStore store, SettingsHistory history, ReplicaReview review, Registration registration, RolloutOptions options, IReplicaHost host)
 {
     private const int InterruptionsMax = 2;
     private const string InterruptedReason =
@@ -38,13 +37,13 @@ internal sealed class TurnQueue(
 
     /// <summary>Returns null if there is no change to try. The caller must release the lease of the turn.</summary>
     /// <param name="attempts">Those of a caller that tries again after a failure.</param>
-    public async Task<Turn?> NextAsync(ProgramRun program, Attempts? attempts, CancellationToken cancellationToken)
+    public async Task<Turn?> NextAsync(IReplicaProgram program, Attempts? attempts, CancellationToken cancellationToken)
     {
         var hold = RolloutStore.Hold with { Attempts = attempts };
-        var name = TextFormat.ToBytes(registration.Report.Name);
+        var name = Encoding.UTF8.GetBytes(registration.Report.Name);
         while (await review.RunAsync(program, cancellationToken) is { } change)
         {
-            if (program.Exit.IsCompleted && !program.IsReady)
+            if (program.HasExited && !program.IsReady)
                 return await PrepareAsync(change, program.Settings, isServing: false, cancellationToken);
             var entry = await QueueEntry.TakeAsync(store.Client, store.LockName, name, hold, cancellationToken);
             Turn? turn = null;
@@ -79,13 +78,13 @@ internal sealed class TurnQueue(
         }
         catch (LutraException failure)
         {
-            ErrorOutput.Note($"The current settings cannot be tried for now. {failure.Message}");
+            host.Warn($"The current settings cannot be tried for now. {failure.Message}");
             return null;
         }
     }
 
     // Returns null to give up the lock. While this replica waits, the change may fail on another, or be followed by a second one.
-    private async Task<PendingChange?> WaitForOthersAsync(ProgramRun program, HeldLease lease, CancellationToken cancellationToken)
+    private async Task<PendingChange?> WaitForOthersAsync(IReplicaProgram program, HeldLease lease, CancellationToken cancellationToken)
     {
         var sinceHold = Stopwatch.StartNew();
         while (!lease.Lost.IsCancellationRequested)
