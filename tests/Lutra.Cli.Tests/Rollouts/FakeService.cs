@@ -1,6 +1,7 @@
 using Lutra.Cli.Commands.Programs.Rollouts;
 using Lutra.Cli.Output;
 using Lutra.Settings.Rollouts;
+using Lutra.Settings.Rollouts.Turns;
 
 namespace Lutra.Cli.Tests.Rollouts;
 

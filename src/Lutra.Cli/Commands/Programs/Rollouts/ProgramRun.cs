@@ -2,6 +2,7 @@ using System.ComponentModel;
 using Lutra.Cli.Output;
 using Lutra.Cli.Supervision;
 using Lutra.Settings.Rollouts;
+using Lutra.Settings.Rollouts.Turns;
 
 namespace Lutra.Cli.Commands.Programs.Rollouts;
 

@@ -4,6 +4,7 @@ using Lutra.Client.Connections;
 using Lutra.Recipes.Failures;
 using Lutra.Settings.Documents;
 using Lutra.Settings.Rollouts;
+using Lutra.Settings.Rollouts.Turns;
 
 namespace Lutra.Cli.Commands.Programs.Rollouts;
 

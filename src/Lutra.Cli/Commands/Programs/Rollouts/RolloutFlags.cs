@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Lutra.Abstractions.Keys;
 using Lutra.Cli.Input;
+using Lutra.Settings.Rollouts.Turns;
 
 namespace Lutra.Cli.Commands.Programs.Rollouts;
 

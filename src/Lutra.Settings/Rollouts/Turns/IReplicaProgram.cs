@@ -1,6 +1,4 @@
-using Lutra.Settings.Rollouts;
-
-namespace Lutra.Cli.Commands.Programs.Rollouts;
+namespace Lutra.Settings.Rollouts.Turns;
 
 /// <summary>One run of the program that a replica restarts in its turn.</summary>
 internal interface IReplicaProgram

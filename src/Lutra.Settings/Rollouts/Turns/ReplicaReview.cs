@@ -1,7 +1,6 @@
 using Lutra.Abstractions.Text;
-using Lutra.Settings.Rollouts;
 
-namespace Lutra.Cli.Commands.Programs.Rollouts;
+namespace Lutra.Settings.Rollouts.Turns;
 
 /// <summary>
 /// Records what <see cref="ChangeFinder"/> concludes about a running program: in the fallback file, in the rollout's keys and in the

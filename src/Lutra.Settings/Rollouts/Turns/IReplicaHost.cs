@@ -1,7 +1,6 @@
 using Lutra.Settings.Documents;
-using Lutra.Settings.Rollouts;
 
-namespace Lutra.Cli.Commands.Programs.Rollouts;
+namespace Lutra.Settings.Rollouts.Turns;
 
 /// <summary>What a replica has on its own machine: a log, and perhaps a fallback file.</summary>
 internal interface IReplicaHost

@@ -2,9 +2,8 @@ using System.Diagnostics;
 using System.Text;
 using Lutra.Recipes.Failures;
 using Lutra.Recipes.Locks;
-using Lutra.Settings.Rollouts;
 
-namespace Lutra.Cli.Commands.Programs.Rollouts;
+namespace Lutra.Settings.Rollouts.Turns;
 
 /// <summary>The right to restart a program with new settings.</summary>
 /// <param name="Previous">The settings of the running program.</param>

@@ -1,4 +1,4 @@
-namespace Lutra.Cli.Commands.Programs.Rollouts;
+namespace Lutra.Settings.Rollouts.Turns;
 
 internal sealed record RolloutOptions(
     string Prefix, TimeSpan Grace, TimeSpan MinReady, string? Check, TimeSpan CheckTimeout, TimeSpan MinServing)

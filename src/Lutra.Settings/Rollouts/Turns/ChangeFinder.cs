@@ -1,7 +1,6 @@
 using Lutra.Abstractions.Text;
-using Lutra.Settings.Rollouts;
 
-namespace Lutra.Cli.Commands.Programs.Rollouts;
+namespace Lutra.Settings.Rollouts.Turns;
 
 /// <summary>Settings that a replica should try, and the state of the rollout at the same revision.</summary>
 /// <param name="PrecedesReplica">Whether these were already the current settings when the replica started.</param>
