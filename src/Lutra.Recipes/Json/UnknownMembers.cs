@@ -27,7 +27,7 @@ internal sealed class UnknownMembers
     private readonly JsonTypeInfo root;
     private readonly JsonNode? original;
 
-    // A member of an element whose list has come back with another length, as a set can.
+    // A member of a stored element that the list has lost or changed while it was read.
     private string? unplaced;
 
     private UnknownMembers(ReadOnlyMemory<byte> stored, JsonElement old, object? value, byte[] written, JsonTypeInfo root)
@@ -161,10 +161,8 @@ internal sealed class UnknownMembers
             return;
         if (node is JsonArray array && stored.ValueKind == JsonValueKind.Array)
         {
-            if (stored.GetArrayLength() != array.Count)
-                unplaced ??= FirstIn(stored, type);
-            foreach (var (element, child) in stored.EnumerateArray().Zip(array))
-                NoteUnknown(element, child, ElementsOf(type));
+            if (FirstIn(stored, type) is not null)
+                NoteUnknownOfElements(stored, array, ElementsOf(type)!);
         }
         else if (node is JsonObject map && stored.ValueKind == JsonValueKind.Object)
         {
@@ -175,6 +173,21 @@ internal sealed class UnknownMembers
                 else if (member.Type is not null)
                     NoteUnknown(member.Value, map[member.Name], member.Type);
             }
+        }
+    }
+
+    // A set or a constructor may have changed the order, so a stored element belongs to the first free one with the same known members.
+    private void NoteUnknownOfElements(JsonElement stored, JsonArray array, JsonTypeInfo type)
+    {
+        var free = array.OfType<JsonNode>().GroupBy(node => node.ToJsonString())
+            .ToDictionary(same => same.Key, same => new Queue<JsonNode>(same));
+        foreach (var element in stored.EnumerateArray().Where(each => each.ValueKind != JsonValueKind.Null))
+        {
+            var known = JsonSerializer.SerializeToNode(element.Deserialize(type), type)?.ToJsonString() ?? "";
+            if (free.TryGetValue(known, out var nodes) && nodes.TryDequeue(out var node))
+                NoteUnknown(element, node, type);
+            else
+                unplaced ??= FirstIn(element, type);
         }
     }
 

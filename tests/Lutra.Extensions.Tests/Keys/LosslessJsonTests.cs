@@ -36,6 +36,14 @@ public sealed partial class LosslessJsonTests(RunningStore running)
     }
 
     [Fact]
+    public async Task Unknown_members_stay_with_their_elements_when_reading_reorders_them()
+    {
+        await store.PutAsync(key, """[{"Name":"Bob","Mail":"bob@"},{"Name":"Ann","Mail":"ann@"}]""");
+        await store.UpdateJsonAsync<ImmutableSortedSet<Ranked>>(key, old => old!.Add(new("Cy")));
+        Assert.Equal("""[{"Name":"Ann","Mail":"ann@"},{"Name":"Bob","Mail":"bob@"},{"Name":"Cy"}]""", await TextAsync());
+    }
+
+    [Fact]
     public void What_cannot_come_back_is_refused_by_name()
     {
         Assert.Contains("Secretive.count would be lost", RefusalOf(new List<Secretive> { new Secretive().Count() }));
@@ -437,4 +445,9 @@ public sealed partial class LosslessJsonTests(RunningStore running)
 
     [JsonSerializable(typeof(Account)), JsonSerializable(typeof((int, int)), TypeInfoPropertyName = "Pair")]
     private sealed partial class ValuesJson : JsonSerializerContext;
+
+    private sealed record Ranked(string Name) : IComparable<Ranked>
+    {
+        public int CompareTo(Ranked? other) => string.CompareOrdinal(Name, other?.Name);
+    }
 }
