@@ -20,7 +20,8 @@ internal abstract class OptionsProbe
 
     /// <summary>Throws if the options refuse the configuration.</summary>
     /// <param name="stepped">Called after each step that configures the options.</param>
-    public abstract object Create(TrialServices services, string name, Action? stepped = null);
+    /// <param name="usesServices">If not, it ends before the first step that takes a service, and skips the validators that do.</param>
+    public abstract object Create(TrialServices services, string name, Action? stepped = null, bool usesServices = true);
 
     /// <summary>An object that serves as each of the interfaces through which a service takes these options.</summary>
     /// <param name="kind">The generic definition of the interface that is asked for.</param>
@@ -34,22 +35,25 @@ internal abstract class OptionsProbe
         public override IEnumerable<string> NamesIn(IServiceProvider scope) =>
             scope.GetServices<IOptionsChangeTokenSource<T>>().Select(source => source.Name ?? "").Distinct().DefaultIfEmpty("");
 
-        public override T Create(TrialServices services, string name, Action? stepped = null)
+        public override T Create(TrialServices services, string name, Action? stepped = null, bool usesServices = true)
         {
             var factory = services.Scope.GetRequiredService<IOptionsFactory<T>>();
             if (factory.GetType() == typeof(OptionsFactory<T>))
             {
-                var validators = services.All<IValidateOptions<T>>();
-                validators = [.. validators.Select(each => each is IAsyncValidateOptions<T> slow ? new AwaitedValidator<T>(slow) : each)];
+                var (steps, postSteps) = (services.All<IConfigureOptions<T>>(), services.All<IPostConfigureOptions<T>>());
+                var validators = services.All<IValidateOptions<T>>()
+                    .Where(each => steps.All(MayRun) && postSteps.All(MayRun) && MayRun(each));
                 var afterStep = new ConfigureNamedOptions<T>(name, _ => stepped?.Invoke());
                 var afterPostStep = new PostConfigureOptions<T>(name, _ => stepped?.Invoke());
                 factory = new OptionsFactory<T>(
-                    services.All<IConfigureOptions<T>>().SelectMany(step => new[] { step, afterStep }),
-                    services.All<IPostConfigureOptions<T>>().SelectMany(step => new[] { step, afterPostStep }),
-                    validators);
+                    steps.TakeWhile(MayRun).SelectMany(step => new[] { step, afterStep }),
+                    postSteps.TakeWhile(step => steps.All(MayRun) && MayRun(step)).SelectMany(step => new[] { step, afterPostStep }),
+                    validators.Select(each => each is IAsyncValidateOptions<T> slow ? new AwaitedValidator<T>(slow) : each));
             }
 
             return factory.Create(name);
+
+            bool MayRun(object step) => usesServices || !TrialServices.TakesServices(step);
         }
 
         public override object AccessorFor(TrialServices services, Type kind)

@@ -134,7 +134,10 @@ internal sealed class OptionsTrial(IServiceProvider services, IEnumerable<Servic
         try
         {
             shown = candidates;
-            subject.Probe.Create(new(scope.ServiceProvider, described.Value, isRunning: false), subject.Name, () => steps++);
+
+            // A service may lack a request, or not be ready before the host runs. That must not stop the start.
+            var restarted = new TrialServices(scope.ServiceProvider, described.Value, isRunning: false);
+            subject.Probe.Create(restarted, subject.Name, () => steps++, usesServices: subject.IsRunning);
             if (subject.IsRunning)
                 subject.Probe.Create(new(scope.ServiceProvider, described.Value, isRunning: true), subject.Name, () => steps++);
             return new(int.MaxValue, Failure: null);

@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
@@ -44,6 +46,13 @@ internal sealed class TrialServices(IServiceProvider scope, ILookup<Type, Servic
         var (own, described) = (OptionsTrial.Outside(() => scope.GetServices<T>().ToArray()), registered[typeof(T)].ToArray());
         return own.Length == described.Length ? [.. own.Zip(described, (service, each) => (T?)CreateAgain(each) ?? service)] : own;
     }
+
+    /// <summary>Whether a step or a validator of options takes a service other than the configuration and other options.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "A step whose constructors are hidden counts as taking none.")]
+    public static bool TakesServices(object step) => step.GetType().GetConstructors()
+        .SelectMany(constructor => constructor.GetParameters(), (_, parameter) => parameter.ParameterType)
+        .Any(type => !IsAccessor(type) && !type.IsValueType && type != typeof(string)
+            && !type.IsAssignableTo(typeof(Delegate)) && !type.IsAssignableTo(typeof(IConfiguration)));
 
     private static bool IsAccessor(Type type) => type.IsConstructedGenericType && Accessors.Contains(type.GetGenericTypeDefinition());
 

@@ -29,6 +29,28 @@ public sealed class TrialTests(RunningStore running)
         Assert.Equal("30", builder.Configuration["Pool:Min"]);
     }
 
+    [Theory]
+    [InlineData("step")]
+    [InlineData("validator")]
+    [InlineData("both")]
+    public async Task A_setting_that_makes_the_options_use_a_service_stops_no_start(string user)
+    {
+        await store.PutAsync($"{prefix}Pool/Min", "20");
+        var builder = Builder(prefix);
+        var options = builder.Services.AddSingleton(new Request()).AddOptions<Pool>().BindConfiguration("Pool");
+        _ = user switch
+        {
+            "step" => options.Configure<Request>((pool, request) => pool.Name = pool.Min > 0 ? request.Tenant!.Trim() : null),
+            "validator" => options.Validate<Request>((pool, request) => pool.Min == 0 || request.Tenant is not null),
+            _ => options.Configure<Request>((pool, request) => pool.Name = request.Tenant)
+                .Validate(pool => pool.Min == 0 || pool.Name is not null),
+        };
+        using var host = builder.Build();
+        await host.StartAsync();
+        host.Services.GetRequiredService<Request>().Tenant = "otters";
+        Assert.Equal(20, host.Services.GetRequiredService<IOptions<Pool>>().Value.Min);
+    }
+
     [Fact]
     public async Task A_refusal_names_its_cause_among_other_changes_of_the_same_options()
     {
@@ -133,6 +155,11 @@ public sealed class TrialTests(RunningStore running)
 
     private Task UntilLoggedAsync(string text) =>
         Poll.UntilAsync(() => log.Lines.Any(line => line.Contains(text, StringComparison.Ordinal)), () => string.Join('\n', log.Lines));
+
+    private sealed class Request
+    {
+        public string? Tenant { get; set; }
+    }
 
     private sealed class Pool
     {
