@@ -65,7 +65,7 @@ internal sealed class PrefixQuotas(QuotaAccounts accounts, GrowthLookups lookups
             return Later("The leader is checking whether the write enlarges a prefix that has reached its quota.");
         return Array.Find(growing, account => excess.Exists(each => each.Account == account)) is not { } full ? null : new ForwardResult(
             LutraError.QuotaExceeded,
-            $"The prefix {PrintableText.Of(full.Quota.Prefix)} uses {full.Estimate!.Bytes} bytes, and its quota is {full.Quota.Bytes}. "
+            $"The prefix {PrintableText.Of(full.Quota.Prefix)} has reached its quota of {full.Quota.Bytes} bytes. "
             + "Nothing was changed. Delete keys there, or raise the quota, to resume writes.");
     }
 
