@@ -69,6 +69,8 @@ public sealed class StoredEnvironmentTests
         Assert.Contains("'host/A'", refusal.Message, StringComparison.Ordinal);
         await node.DeleteAsync("host/A");
         Assert.Equal("1", await ValueAsync());
+        await node.PutAsync("host/A", "\0");
+        Assert.Equal("1", await ValueAsync());
 
         async Task<string> ValueAsync(Revision at = default) => Assert.Single((await environment.ReadAtAsync(at, default)).Variables).Value;
     }

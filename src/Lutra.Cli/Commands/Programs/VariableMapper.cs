@@ -34,7 +34,8 @@ internal sealed class VariableMapper(string[] only, Func<KeyValue, KeyValue> dec
     private readonly BinaryKeyNotes binary = new();
 
     // The keys that have given a variable, each with the oldest version that did. A rollout also reads revisions before that.
-    private readonly Dictionary<string, long> given = new(StringComparer.Ordinal);
+    // Those of a fallback file have no revisions.
+    private readonly Dictionary<(string Key, Revision Created), long> given = [];
 
     // A rollout reads the same secrets at many revisions, and each decryption takes milliseconds.
     private readonly Dictionary<KeyValue, KeyValue> decrypted = [];
@@ -47,7 +48,7 @@ internal sealed class VariableMapper(string[] only, Func<KeyValue, KeyValue> dec
             AddLayer(layer, sources);
         var variables = VariablesOf(sources);
         foreach (var key in sources.Values)
-            given[key.KeyText()] = Math.Min(key.ModRevision.Value, given.GetValueOrDefault(key.KeyText(), long.MaxValue));
+            given[IdentityOf(key)] = Math.Min(key.ModRevision.Value, given.GetValueOrDefault(IdentityOf(key), long.MaxValue));
         return variables;
     }
 
@@ -55,7 +56,7 @@ internal sealed class VariableMapper(string[] only, Func<KeyValue, KeyValue> dec
     /// <exception cref="LutraException">An earlier version of the key has given a variable.</exception>
     public void Skip(KeyValue key)
     {
-        if (given.TryGetValue(key.KeyText(), out var since) && since < key.ModRevision.Value)
+        if (given.ContainsKey((key.KeyText(), default)) || given.GetValueOrDefault(IdentityOf(key), long.MaxValue) < key.ModRevision.Value)
         {
             throw new LutraException(
                 LutraError.InvalidArgument,
@@ -65,6 +66,8 @@ internal sealed class VariableMapper(string[] only, Func<KeyValue, KeyValue> dec
 
         binary.Add(key);
     }
+
+    private static (string, Revision) IdentityOf(KeyValue key) => (key.KeyText(), key.CreateRevision);
 
     // .NET ignores the case of names, and would choose at random between Db__Host and DB__HOST. Other programs need the exact name.
     // All spellings of a nested name therefore stay, and get the overriding value.
