@@ -254,9 +254,9 @@ public sealed class ImportCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>,
     {
         const string OfConsul = """
             [{"key":"a/.lock","flags":3304740253564472344,"value":""},{"key":"b/.lock","flags":16210313421097356768,"value":"e30="},
-             {"key":"c/.lock","flags":3304740253564472345,"value":"Yg=="}]
+             {"key":"c/.lock","flags":3304740253564472345,"value":"Yg=="},{"key":"jq/.lock","flags":3304740253564472300,"value":""}]
             """;
-        Assert.Contains("left out: 'a/.lock', 'b/.lock'.", await ImportAsync(0, OfConsul), StringComparison.Ordinal);
+        Assert.Contains("left out: 'a/.lock', 'b/.lock', 'jq/.lock'.", await ImportAsync(0, OfConsul), StringComparison.Ordinal);
         await ImportAsync(0, """{"kvs":[{"key":"eC9h","value":"Yg==","lease":10}]}""");
         Assert.Contains("'y'", await ImportAsync(4, """{"kvs":[{"key":"eQ==","value":"Yg==","lease":"11"}]}"""), StringComparison.Ordinal);
         await ImportAsync(0, Lines("d/3f4e8a1c9b2d=10.0.0.7:8080", "e.cooldown=web1:4711"));

@@ -21,6 +21,10 @@ internal sealed class ImportEntry(long line, bool isEtcd)
     private const ulong ConsulLock = 3304740253564472344;
     private const ulong ConsulSemaphore = 16210313421097356768;
 
+    // The same, as JavaScript and jq 1.6 write them back.
+    private const ulong RoundedLock = 3304740253564472300;
+    private const ulong RoundedSemaphore = 16210313421097357000;
+
     // etcd's limit, which is also ours.
     private const long TtlSecondsMax = 9_000_000_000;
 
@@ -109,7 +113,7 @@ internal sealed class ImportEntry(long line, bool isEtcd)
                 break;
             case "flags" when reader.TokenType == JsonTokenType.Number:
                 hasFlags = true;
-                isLock = reader.TryGetUInt64(out var flags) && flags is ConsulLock or ConsulSemaphore;
+                isLock = reader.TryGetUInt64(out var flags) && flags is ConsulLock or ConsulSemaphore or RoundedLock or RoundedSemaphore;
                 break;
             case "namespace" or "partition":
                 // Consul Enterprise adds these.
