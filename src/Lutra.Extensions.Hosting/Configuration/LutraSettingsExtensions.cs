@@ -31,8 +31,9 @@ public static class LutraSettingsExtensions
         if (registered?.ClientSettings is { } settingsOf && !isInMemory)
         {
             var client = settingsOf(builder.Configuration).ToOptions();
-            builder.Configuration.Add(new LutraConfigurationSource(
-                log => new LutraClient(client with { OnFailureReport = log }), OwnsStore: true, prefix, options) { AwaitsHost = true });
+            var source = new LutraConfigurationSource(
+                log => new LutraClient(client with { OnFailureReport = log }), OwnsStore: true, prefix, options);
+            builder.Configuration.Add(source with { AwaitsHost = true });
         }
         else
         {
