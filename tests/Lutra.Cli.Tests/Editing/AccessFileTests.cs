@@ -235,7 +235,7 @@ public sealed class AccessFileTests : IAsyncLifetime
             await ApplyAsync(2, $"quotas: [{{{quota}}}]");
 
         await node.Node.PutAsync("shop/large", Incompressible.Text(5000));
-        Assert.Contains("The prefix shop/ uses", await RunAsync(1, "put", "shop/more", "1"), StringComparison.Ordinal);
+        Assert.Contains("The prefix shop/ has reached its quota", await RunAsync(1, "put", "shop/more", "1"), StringComparison.Ordinal);
         await ApplyAsync(0, "users: [{name: root, roles: [root]}]", "--prune");
         await RunAsync(0, "put", "shop/more", "1");
     }

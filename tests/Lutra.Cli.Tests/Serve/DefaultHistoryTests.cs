@@ -63,7 +63,7 @@ public sealed class DefaultHistoryTests : IDisposable
     {
         await using var node = await StartAsync(new() { QuotaBytes = 4 << 20, HistoryRetention = TimeSpan.Zero });
         var full = await Assert.ThrowsAsync<LutraException>(() => OverwriteAsync(node));
-        Assert.Contains("run 'lutra compact'", full.Message, StringComparison.Ordinal);
+        Assert.Contains("discard them with 'lutra compact'", full.Message, StringComparison.Ordinal);
         Assert.True(node.CompactRevision.Value <= 0);
     }
 
