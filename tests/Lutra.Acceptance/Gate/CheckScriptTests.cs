@@ -224,8 +224,8 @@ public sealed partial class CheckScriptTests : IDisposable
             """);
         FakeDotnet("^test", "mkdir ${*: -1}; cp tmp/results.trx ${*: -1}");
         const string Durations = "   62.0 s  Slow(key: a b)\n    9.5 s  Quick\n";
-        Assert.Contains(Durations, (await checkout.RunAsync("./check", "tests-other")).Output, StringComparison.Ordinal);
-        Assert.Equal(Durations, await File.ReadAllTextAsync(checkout.PathOf("artifacts/test-durations/tests-other")));
+        Assert.Contains(Durations, (await checkout.RunAsync("./check", "tests-engine")).Output, StringComparison.Ordinal);
+        Assert.Equal(Durations, await File.ReadAllTextAsync(checkout.PathOf("artifacts/test-durations/tests-engine")));
     }
 
     [Fact]
