@@ -10,11 +10,12 @@ internal sealed record PeerStore(string Name, string Protocol, Func<PeerNode, Pe
     /// <summary>How long the load must run until a JIT compiler has finished.</summary>
     public int WarmUpSeconds { get; init; }
 
-    /// <summary>HTTP/1.1 carries one request at a time, so it cannot share connections.</summary>
+    /// <summary>HTTP/1.1 carries one request at a time, so it cannot share connections. By default, NATS refuses a fleet.</summary>
     public bool Runs(PeerWorkload workload) => (Protocol, workload.Operation) switch
     {
         ("rest", _) => workload.Connections >= workload.Callers,
         ("rest2", var operation) => operation != "watch",
+        ("nats", "watch") => workload.Name != "fleet",
         (_, var operation) => operation != "batch",
     };
 
