@@ -354,7 +354,10 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
                 before.Add(earlier);
         }
 
-        return trial.FaultOf(this, data, [.. before], isRunning: !isFirst) is { } fault ? new(LutraError.InvalidArgument, fault) : null;
+        // A service must not stop a start on good settings. Those at which the rollout has halted get the whole trial.
+        var usesServices = !isFirst || refusedElsewhere?.IsSameAs(settings) == true;
+        var fault = trial.FaultOf(this, data, [.. before], isRunning: !isFirst, usesServices);
+        return fault is null ? null : new(LutraError.InvalidArgument, fault);
     }
 
     /// <summary>Decrypts settings, and gives them their names in the configuration.</summary>

@@ -51,16 +51,17 @@ internal sealed class OptionsTrial(IServiceProvider services, IEnumerable<Servic
     /// <summary>Says which settings the options refuse, without their values; null if there are none.</summary>
     /// <param name="before">The earlier settings. The options must get as far as with each of them.</param>
     /// <param name="isRunning">Whether the application may have read options already.</param>
-    public string? FaultOf(LutraConfigurationProvider provider, Values settings, Values[] before, bool isRunning)
+    /// <param name="usesServices">Whether to run the steps that take a service, which may lack a request or not be ready yet.</param>
+    public string? FaultOf(LutraConfigurationProvider provider, Values settings, Values[] before, bool isRunning, bool usesServices)
     {
-        string[] faults = [.. Subjects(isRunning).Select(each => FaultOf(each, new(provider, settings), before)).OfType<string>()
-            .Take(FaultsMax)];
+        string[] faults = [.. Subjects(isRunning, usesServices).Select(each => FaultOf(each, new(provider, settings), before))
+            .OfType<string>().Take(FaultsMax)];
         return faults.Length > 0 ? string.Join(' ', faults) : null;
     }
 
     /// <summary>Whether all options get as far with the settings of several providers as with the published ones.</summary>
     public bool Accepts(Candidate[] together) =>
-        Subjects(isRunning: true).All(subject => Try(subject).Progress <= Try(subject, together).Progress);
+        Subjects(isRunning: true, usesServices: true).All(subject => Try(subject).Progress <= Try(subject, together).Progress);
 
     /// <summary>The options that are bound to the configuration, and validated ones that are computed with services.</summary>
     private static IEnumerable<Type> DependentOptions(IEnumerable<ServiceDescriptor> all)
@@ -75,10 +76,10 @@ internal sealed class OptionsTrial(IServiceProvider services, IEnumerable<Servic
             select service.ServiceType.GenericTypeArguments[0];
     }
 
-    private IEnumerable<Subject> Subjects(bool isRunning) =>
+    private IEnumerable<Subject> Subjects(bool isRunning, bool usesServices) =>
         from probe in probes.Value
         from name in probe.NamesIn(services)
-        select new Subject(probe, name, isRunning);
+        select new Subject(probe, name, isRunning, usesServices);
 
     private string? FaultOf(Subject subject, Candidate candidate, Values[] before)
     {
@@ -134,10 +135,8 @@ internal sealed class OptionsTrial(IServiceProvider services, IEnumerable<Servic
         try
         {
             shown = candidates;
-
-            // A service may lack a request, or not be ready before the host runs. That must not stop the start.
             var restarted = new TrialServices(scope.ServiceProvider, described.Value, isRunning: false);
-            subject.Probe.Create(restarted, subject.Name, () => steps++, usesServices: subject.IsRunning);
+            subject.Probe.Create(restarted, subject.Name, () => steps++, subject.UsesServices);
             if (subject.IsRunning)
                 subject.Probe.Create(new(scope.ServiceProvider, described.Value, isRunning: true), subject.Name, () => steps++);
             return new(int.MaxValue, Failure: null);
@@ -155,7 +154,7 @@ internal sealed class OptionsTrial(IServiceProvider services, IEnumerable<Servic
 
     /// <summary>The options of one type and name.</summary>
     /// <param name="IsRunning">Whether the application may have read options already.</param>
-    private sealed record Subject(OptionsProbe Probe, string Name, bool IsRunning);
+    private sealed record Subject(OptionsProbe Probe, string Name, bool IsRunning, bool UsesServices);
 
     /// <param name="Progress">Greater for options that got further.</param>
     private readonly record struct Outcome(int Progress, Exception? Failure);

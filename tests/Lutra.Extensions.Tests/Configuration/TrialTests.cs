@@ -52,6 +52,30 @@ public sealed class TrialTests(RunningStore running)
     }
 
     [Fact]
+    public async Task A_new_replica_keeps_to_the_good_settings_of_a_rollout_although_its_options_take_a_service()
+    {
+        await store.PutAsync($"{prefix}Pool/Min", "20");
+        using var first = await StartAsync();
+        await Poll.UntilAsync(async () => await store.ExistsAsync($"rollouts/{prefix}good"));
+        await store.PutAsync($"{prefix}Pool/Min", "-1");
+        await Poll.UntilAsync(async () => await store.ExistsAsync($"rollouts/{prefix}failure"));
+
+        using var second = await StartAsync();
+        Assert.Equal(20, second.Services.GetRequiredService<IOptions<Pool>>().Value.Min);
+
+        async Task<IHost> StartAsync()
+        {
+            var builder = Builder();
+            builder.Configuration.AddLutra(store, prefix, new LutraConfigurationOptions { Rollout = $"rollouts/{prefix}" });
+            builder.Services.AddSingleton(new Request()).AddOptions<Pool>().BindConfiguration("Pool")
+                .Configure<Request>((pool, request) => pool.Name = request.Tenant).Validate(pool => pool.Min >= 0);
+            var host = builder.Build();
+            await host.StartAsync();
+            return host;
+        }
+    }
+
+    [Fact]
     public async Task A_refusal_names_its_cause_among_other_changes_of_the_same_options()
     {
         await store.ApplySettingsAsync(prefix, """{ "Pool": { "Max": 100, "Min": 10, "Name": "a", "Port": 1 } }""");
