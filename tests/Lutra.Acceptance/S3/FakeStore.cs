@@ -18,6 +18,9 @@ internal sealed class FakeStore : IAsyncDisposable
     public FakeStore(Func<FakeStore, Stream, CancellationToken, Task> respond)
     {
         this.respond = respond;
+
+        // Linux would grow the buffer to 32 MiB, so that a whole upload could arrive long before the test reads it.
+        listener.Server.ReceiveBufferSize = 256 * 1024;
         listener.Start();
         accepting = AcceptAsync();
     }
