@@ -4,10 +4,10 @@ using Lutra.Abstractions.Threading;
 namespace Lutra.Node.Platform;
 
 /// <summary>
-/// Lets the single reader of a watch wait for new changes or for the end of a quiet interval. Any thread may wake it. One write may wake
-/// thousands of readers, so waking allocates nothing and sets no timer.
+/// Lets the reader of a watch or of a stream of watches wait for changes or for the end of a quiet interval. Any thread may wake it. One
+/// write may wake thousands of readers, so waking allocates nothing and sets no timer.
 /// </summary>
-internal sealed class WatchSignal : IValueTaskSource, WatchWakeups.IReader, IDisposable
+internal sealed class WatchSignal : IValueTaskSource, IDisposable
 {
     private const int Awake = 0;
     private const int Called = 1;
@@ -64,7 +64,9 @@ internal sealed class WatchSignal : IValueTaskSource, WatchWakeups.IReader, IDis
         source.Reset();
         if (Interlocked.CompareExchange(ref state, Waiting, Awake) == Awake)
             return new ValueTask(this, source.Version);
-        Volatile.Write(ref state, Awake);
+
+        // A fence, so that the reader looks for changes only after callers can see that it must be called again.
+        Interlocked.Exchange(ref state, Awake);
         return default;
     }
 

@@ -12,7 +12,7 @@ internal sealed class WatchWakeups : IPoolWork
     // A compromise between the delay for other work and the cost of requeueing.
     private const int PerTurn = 32;
 
-    private readonly ConcurrentQueue<IReader> ready = new();
+    private readonly ConcurrentQueue<WatchSignal> ready = new();
     private int scheduled;
 
     private WatchWakeups()
@@ -22,12 +22,7 @@ internal sealed class WatchWakeups : IPoolWork
     /// <summary>One for the process, like the thread pool.</summary>
     public static WatchWakeups Shared { get; } = new();
 
-    public interface IReader
-    {
-        void Wake();
-    }
-
-    public void Add(IReader wait)
+    public void Add(WatchSignal wait)
     {
         ready.Enqueue(wait);
         if (Interlocked.Exchange(ref scheduled, 1) == 0)

@@ -23,11 +23,10 @@ internal sealed class KeepAliveStream(EtcdCall call)
     public async Task RunAsync(MessageReader requests)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation, call.Api.Stopping);
-        using var waiting = new StreamWaiter(call.Api.Options.Time);
-        var reading = ReadAsync(requests, waiting, stop.Token);
+        var reading = ReadAsync(requests, stop.Token);
         try
         {
-            await AnswerAsync(waiting, stop.Token);
+            await AnswerAsync(stop.Token);
         }
         catch (OperationCanceledException) when (call.Api.Stopping.IsCancellationRequested)
         {
@@ -40,30 +39,18 @@ internal sealed class KeepAliveStream(EtcdCall call)
         }
     }
 
-    private async Task AnswerAsync(StreamWaiter waiting, CancellationToken stop)
+    private async Task AnswerAsync(CancellationToken stop)
     {
         var written = 0L;
-        while (true)
+        await foreach (var (header, lease, ttlSeconds) in inFlight.Reader.ReadAllAsync(stop))
         {
-            if (inFlight.Reader.TryRead(out var one))
-            {
-                Write(one.Header, one.Lease, await one.TtlSeconds);
-                if ((++written % InFlightMax == 0 || !inFlight.Reader.TryPeek(out _)) && !await call.Reply.FlushAsync(stop))
-                    return;
-            }
-            else if (inFlight.Reader.Completion.IsCompleted)
-            {
-                await inFlight.Reader.Completion;
+            Write(header, lease, await ttlSeconds);
+            if ((++written % InFlightMax == 0 || !inFlight.Reader.TryPeek(out _)) && !await call.Reply.FlushAsync(stop))
                 return;
-            }
-            else
-            {
-                await waiting.WaitAsync(timeout: null, stop);
-            }
         }
     }
 
-    private async Task ReadAsync(MessageReader requests, StreamWaiter waiting, CancellationToken stop)
+    private async Task ReadAsync(MessageReader requests, CancellationToken stop)
     {
         try
         {
@@ -74,7 +61,6 @@ internal sealed class KeepAliveStream(EtcdCall call)
                 var isCharged = call.Client.TryChargeSpare(RenewalBytes);
                 var renewal = RenewAsync(lease, isCharged ? RenewalBytes : 0, stop);
                 await inFlight.Writer.WriteAsync((header, lease, renewal), stop);
-                waiting.Wake();
 
                 // Without memory to spare, a stream renews one lease at a time.
                 if (!isCharged)
@@ -87,8 +73,6 @@ internal sealed class KeepAliveStream(EtcdCall call)
         {
             inFlight.Writer.Complete(broken);
         }
-
-        waiting.Wake();
     }
 
     // An expired lease is no error; its TTL is 0.

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Lutra.Abstractions.Threading;
 using Lutra.Node.Admission;
 using Lutra.Node.Api;
 using Lutra.Node.Model.Options;
@@ -16,7 +17,7 @@ namespace Lutra.Server.Etcd.Watches;
 /// that no watch starves another and no event precedes the response that the watch was created. While the client is slow the loop waits;
 /// events do not pile up, since a watch that falls behind later reads them from the tables.
 /// </summary>
-internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
+internal sealed class WatchStream : IDisposable
 {
     private const string DuplicateId = "mvcc: duplicate watch ID provided on the WatchStream";
 
@@ -24,19 +25,19 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
     public const int RequestsPerFlush = 64;
 
     private static readonly TimeSpan ProgressRetryInterval = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan Never = Timeout.InfiniteTimeSpan;
 
     private readonly EtcdCall call;
-    private readonly StreamWaiter waiting;
+    private readonly WatchSignal signal;
     private readonly WatchSender sender;
     private readonly ConcurrentQueue<StreamWatch> ready = new();
     private long nextId;
-    private int isWaking;
     private bool wasAuthenticated;
 
     public WatchStream(EtcdCall call)
     {
         this.call = call;
-        waiting = new StreamWaiter(call.Api.Options.Time);
+        signal = new WatchSignal(ProgressInterval());
         sender = new WatchSender(call.Reply, call.HeaderAt, call.Api.Options.MessageSizeBytesMax);
     }
 
@@ -44,7 +45,9 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
     public async Task RunAsync(Grpc.MessageReader messages)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation, call.Api.Stopping);
-        var requests = new WatchRequestReader(messages, call.Client, waiting.Wake, stop.Token);
+        await using var stopped = stop.Token.UnsafeRegister(static signal => ((WatchSignal)signal!).Call(), signal);
+        await using var retry = Boundary.Unowned.StartTimer(TimeProvider.System, signal.Call, Never, Never);
+        var requests = new WatchRequestReader(messages, call.Client, signal.Call, stop.Token);
         try
         {
             while (true)
@@ -52,11 +55,11 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
                 var worked = await HandleRequestsAsync(requests);
                 worked |= await DeliverAsync(stop.Token);
                 worked |= ready.IsEmpty && sender.SendStreamProgress();
-                worked |= waiting.IsCheckDue() && sender.SendWatchProgress();
-                if (worked && !await FlushAsync(stop.Token))
-                    return;
+                worked |= SendPeriodicProgress();
                 if (!worked)
-                    await waiting.WaitAsync(sender.AwaitsProgress ? ProgressRetryInterval : null, stop.Token);
+                    await WaitAsync(retry, stop.Token);
+                else if (!await FlushAsync(stop.Token))
+                    return;
             }
         }
         catch (OperationCanceledException) when (call.Api.Stopping.IsCancellationRequested)
@@ -81,7 +84,23 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
     public void Dispose()
     {
         sender.Close();
-        waiting.Dispose();
+        signal.Dispose();
+    }
+
+    private ValueTask WaitAsync(ITimer retry, CancellationToken stop)
+    {
+        stop.ThrowIfCancellationRequested();
+        if (sender.AwaitsProgress)
+            retry.Change(ProgressRetryInterval, Never);
+        return signal.Something();
+    }
+
+    private bool SendPeriodicProgress()
+    {
+        if (!signal.IsQuiet)
+            return false;
+        signal.RestartInterval();
+        return sender.SendWatchProgress();
     }
 
     private async ValueTask<bool> HandleRequestsAsync(WatchRequestReader requests)
@@ -177,8 +196,6 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
         var header = request.StartRevision == 0 ? call.HeaderAt(new Revision(watch.Reader.Watcher.Before)) : call.Header();
         sender.Add(watch);
         WatchResponseWriter.WriteStatus(call.Reply, header, watch.Id, created: true);
-        if (request.ProgressNotify)
-            waiting.SetCheckInterval(ProgressInterval());
         watch.Signal();
     }
 
@@ -233,14 +250,7 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
     private void BecameReady(StreamWatch watch)
     {
         ready.Enqueue(watch);
-        if (Interlocked.Exchange(ref isWaking, 1) == 0)
-            WatchWakeups.Shared.Add(this);
-    }
-
-    void WatchWakeups.IReader.Wake()
-    {
-        Interlocked.Exchange(ref isWaking, 0);
-        waiting.Wake();
+        signal.Call();
     }
 
     private ValueTask<bool> FlushAsync(CancellationToken stop)
