@@ -21,6 +21,7 @@ internal sealed class FrameReceiver(Http2Connection connection, Func<Http2Connec
     private FrameHeader? unfinished;
     private bool dependsOnItself;
     private bool hasSettings;
+    private bool hasTakenFlush;
 
     private StreamTable Streams => connection.Streams;
 
@@ -45,6 +46,9 @@ internal sealed class FrameReceiver(Http2Connection connection, Func<Http2Connec
             }
 
             opened.Clear();
+            if (hasTakenFlush)
+                connection.Output.Flush();
+            hasTakenFlush = false;
         }
     }
 
@@ -120,11 +124,7 @@ internal sealed class FrameReceiver(Http2Connection connection, Func<Http2Connec
                 HandleSettings(frame, payload);
                 break;
             case FrameType.Ping:
-                RequireForm(frame.Stream == 0, frame.Length == sizeof(long));
-                if (frame.IsAcknowledgement)
-                    connection.PingAcknowledged(Number(payload));
-                else
-                    connection.Output.WriteAcknowledgement(FrameType.Ping, payload.ToArray());
+                HandlePing(frame, payload);
                 break;
             case FrameType.GoAway:
                 RequireForm(frame.Stream == 0, frame.Length >= GoAwayBytesMin);
@@ -235,6 +235,20 @@ internal sealed class FrameReceiver(Http2Connection connection, Func<Http2Connec
         var error = frame.Length != PriorityBytes ? Http2Error.FrameSizeError : Number(payload) == frame.Stream ? Http2Error.ProtocolError : Http2Error.None;
         if (error != Http2Error.None)
             Streams.Reset(Streams.Find(frame.Stream) ?? throw new Http2Exception(error, "A PRIORITY frame is malformed."), error);
+    }
+
+    private void HandlePing(FrameHeader frame, in ReadOnlySequence<byte> payload)
+    {
+        RequireForm(frame.Stream == 0, frame.Length == sizeof(long));
+        if (frame.IsAcknowledgement)
+        {
+            connection.PingAcknowledged(Number(payload));
+            return;
+        }
+
+        // Go's client answers every event with a ping. No response is due that could share the packet, so this thread sends it.
+        hasTakenFlush |= Streams.Count == Streams.LongRunning && connection.Output.TryTakeFlush();
+        connection.Output.WriteAcknowledgement(FrameType.Ping, payload.ToArray());
     }
 
     private void HandleWindowUpdate(FrameHeader frame, in ReadOnlySequence<byte> payload)

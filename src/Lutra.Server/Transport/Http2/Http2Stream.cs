@@ -75,11 +75,20 @@ internal abstract class Http2Stream : IPoolWork
     /// <param name="data">Emptied. The caller has reserved its memory if it is large.</param>
     public ValueTask<bool> SendAsync(HeaderField[]? headers, SegmentedBuffer data, CancellationToken cancellationToken)
     {
+        bool flushesHere;
+        ValueTask<bool> drained;
         lock (Connection.Gate)
         {
+            // A short message that is alone on its connection, such as the event of a single watch, has nothing to share a packet with.
+            flushesHere = IsLongRunning && Connection.Streams.Count == 1 && data.Length <= StreamOutput.UnsentBytesMax
+                && Connection.Output.TryTakeFlush();
             Send(headers, data);
-            return Response.DrainAsync(cancellationToken);
+            drained = Response.DrainAsync(cancellationToken);
         }
+
+        if (flushesHere)
+            Connection.Output.Flush();
+        return drained;
     }
 
     /// <summary>Sends the rest of the response.</summary>
