@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Lutra.Cli.Client;
 using Lutra.Cli.Commands.Bench.Kubernetes;
 using Lutra.Cli.Commands.Bench.Workloads;
+using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Client;
 using Lutra.Client.Grpc;
@@ -40,8 +41,8 @@ internal sealed class BenchCommand : ClientCommand
     private readonly Option<int> versions = Number("--versions", "How often each key is written first, which creates history", 1);
     private readonly Option<int> valueBytes = Number("--value-size", "The size of a value in bytes", 256);
     private readonly Option<int> watchers = Number("--watchers", "The number of watches in the watch workload", 100);
-    private readonly Option<int> warmup = Number("--warm-up", "The length of the warm-up in seconds", 3);
-    private readonly Option<int> seconds = Number("--seconds", "The measured time in seconds", 10);
+    private readonly DurationOption warmup = new("--warm-up", "The length of the warm-up [default: 3s]");
+    private readonly DurationOption seconds = new("--seconds", "The measured time [default: 10s]");
 
     public BenchCommand()
         : base("bench", "Measures the throughput and latency of a Lutra or etcd cluster. Writes keys below bench/ and does not delete them")
@@ -49,7 +50,7 @@ internal sealed class BenchCommand : ClientCommand
         workload.AcceptOnlyFromAmong([.. Workloads.Select(each => each.Name)]);
         HasNoTransport();
         Add(workload);
-        foreach (var option in (Option<int>[])[connections, workers, keys, versions, valueBytes, watchers, warmup, seconds])
+        foreach (var option in (Option[])[connections, workers, keys, versions, valueBytes, watchers, warmup, seconds])
             Add(option);
         Add(new KubernetesCommand());
     }
@@ -57,8 +58,9 @@ internal sealed class BenchCommand : ClientCommand
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
         var plan = new BenchPlan(
-            InRange(parsed, connections, 1, 1000), InRange(parsed, workers, 1, 10_000), InRange(parsed, keys, 1, 100_000_000), InRange(parsed, versions, 1, 1_000_000), InRange(parsed, valueBytes, 8, 1024 * 1024),
-            InRange(parsed, watchers, 1, 100_000), TimeSpan.FromSeconds(InRange(parsed, warmup, 0, 3600)), TimeSpan.FromSeconds(InRange(parsed, seconds, 1, 86_400)));
+            InRange(parsed, connections, 1, 1000), InRange(parsed, workers, 1, 10_000), InRange(parsed, keys, 1, 100_000_000),
+            InRange(parsed, versions, 1, 1_000_000), InRange(parsed, valueBytes, 8, 1024 * 1024), InRange(parsed, watchers, 1, 100_000),
+            warmup.Bounded(parsed, 0, 1) ?? TimeSpan.FromSeconds(3), seconds.Bounded(parsed, 1, 1) ?? TimeSpan.FromSeconds(10));
         var (name, _, make) = Workloads.First(each => each.Name == parsed.GetRequiredValue(workload));
         var tls = TlsOf(parsed);
         var servers = EndpointsOf(parsed).Select(server => Endpoints.Parse(server, tls is null ? "http" : "https")).ToArray();

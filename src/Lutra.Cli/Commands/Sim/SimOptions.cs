@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using System.CommandLine;
+using System.Globalization;
+using Lutra.Cli.Input;
 using Lutra.Simulation.Runs;
 
 namespace Lutra.Cli.Commands.Sim;
@@ -10,7 +12,15 @@ internal sealed class SimOptions
     private readonly Option<long?> seed = new("--seed") { Description = "Run only this seed, which repeats a run exactly" };
     private readonly Option<long> start = new("--start") { Description = "The first seed", DefaultValueFactory = _ => 1 };
     private readonly Option<int> jobs = new("--jobs") { Description = "The number of seeds that run in parallel", DefaultValueFactory = _ => 1 };
-    private readonly Option<double?> seconds = new("--seconds") { Description = "How long faults occur, in seconds of virtual time [default: random, 10 to 60]" };
+    private readonly DurationOption seconds = new("--seconds", "How long faults occur, in virtual time [default: random, 10s to 60s]")
+    {
+        // A bare number may have a fraction here.
+        CustomParser = result => decimal.TryParse(result.Tokens[^1].Value, CultureInfo.InvariantCulture, out var number)
+            && number is > 0 and < 1_000_000
+                ? TimeSpan.FromSeconds((double)number)
+                : DurationOption.Parse("--seconds", result),
+    };
+
     private readonly Option<string> area = new("--area") { Description = $"Test one part of the product. {NamesOf(RandomScenario.AreaNames)}", DefaultValueFactory = _ => "all" };
     private readonly Option<bool> failFast = new("--fail-fast") { Description = "Start no new run after the first failure" };
     private readonly Option<int?> voters = new("--voters") { Description = "The number of voters, from 1 to 7 [default: random]" };
@@ -38,7 +48,7 @@ internal sealed class SimOptions
         var one = parsed.GetValue(seed);
         plan = new SimPlan(
             (ulong)(one ?? parsed.GetValue(start)), one is null ? parsed.GetValue(seeds) : 1, parsed.GetValue(jobs),
-            parsed.GetValue(seconds) is { } given ? TimeSpan.FromSeconds(given) : null)
+            parsed.GetValue(seconds))
         {
             Area = parsed.GetValue(area)!,
             StopsAtFailure = parsed.GetValue(failFast),

@@ -4,6 +4,7 @@ using System.Runtime.InteropServices;
 using Lutra.Cli.Client;
 using Lutra.Cli.Commands.Bench.Kubernetes.Results;
 using Lutra.Cli.Commands.Bench.Kubernetes.Store;
+using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Client;
 using Lutra.Client.Login;
@@ -25,10 +26,10 @@ internal sealed class KubernetesCommand : ClientCommand
 
     private readonly Option<int?> pods = Optional("--pods", "The number of pods [default: 150000 for 5000 nodes, 900000 for 100000]");
     private readonly Option<int?> apiServers = Optional("--api-servers", "The number of API servers [default: 3 up to 5000 nodes, 6 for 100000]");
-    private readonly Option<int> round = Number(
-        "--round", "The seconds between compactions and between cache checks. Counts and the life of events are scaled with it", KubernetesPlan.RoundSeconds);
+    private readonly DurationOption round = new(
+        "--round", "The time between compactions and between cache checks. Counts and the life of events are scaled with it [default: 5m]");
 
-    private readonly Option<int?> seconds = Optional("--seconds", "The measured time in seconds; 0 only fills the store [default: 3.2 rounds]");
+    private readonly DurationOption seconds = new("--seconds", "The measured time; 0 only fills the store [default: 3.2 rounds]");
     private readonly Option<string> prefix = new("--prefix") { Description = "The prefix of all keys", DefaultValueFactory = _ => new KubernetesPlan(1).Prefix };
     private readonly Option<bool?> compact = new("--compact")
     {
@@ -95,15 +96,15 @@ internal sealed class KubernetesCommand : ClientCommand
     private KubernetesPlan PlanOf(ParseResult parsed)
     {
         var usual = new KubernetesPlan(InRange(parsed, nodes, 1, 1_000_000));
-        var roundSeconds = InRange(parsed, round, 1, 3600);
+        var oneRound = round.Bounded(parsed, 1, 1) ?? usual.Round;
         var plan = usual with
         {
             Prefix = PrefixOf(parsed),
             IsBusy = parsed.GetValue(profile) == "busy",
             Pods = InRange(parsed, pods, 1, 50_000_000) ?? usual.Pods,
             ApiServers = InRange(parsed, apiServers, 1, 20) ?? usual.ApiServers,
-            Round = TimeSpan.FromSeconds(roundSeconds),
-            Length = TimeSpan.FromSeconds(InRange(parsed, seconds, 0, 7 * 86_400) ?? Math.Ceiling(roundSeconds * 16 / 5.0)),
+            Round = oneRound,
+            Length = seconds.Bounded(parsed, 0, 7) ?? TimeSpan.FromSeconds(Math.Ceiling(oneRound.TotalSeconds * 16 / 5)),
             Compacts = parsed.GetValue(compact),
             ChecksCaches = parsed.GetValue(cacheCheck),
             Relists = parsed.GetValue(relist),
