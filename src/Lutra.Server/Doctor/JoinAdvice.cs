@@ -2,13 +2,17 @@ using Lutra.Node.Model.Options;
 
 namespace Lutra.Server.Doctor;
 
-/// <summary>How to start the node of a member that was added.</summary>
+/// <summary>
+/// How to start the node of a member that was added. It names options and no whole command, because the others, such as the paths of
+/// certificates, are known only on the new machine.
+/// </summary>
 internal sealed class JoinAdvice(ClusterMember added, IEnumerable<ClusterMember> members, string clusterName)
 {
-    public const string OtherOptions = "an empty data directory, and --listen, the peer secret and TLS as on the other members";
+    public const string Start = "with an empty data directory. If 'lutra init' wrote its files, they have all that it needs. "
+        + "Otherwise give it the options of the other members, but";
 
-    /// <summary>The command for <c>lutra serve</c>.</summary>
-    public string Command
+    /// <summary>The options of <c>lutra serve</c>.</summary>
+    public string ServeOptions
     {
         get
         {
@@ -16,7 +20,7 @@ internal sealed class JoinAdvice(ClusterMember added, IEnumerable<ClusterMember>
             var addresses = added.ClientAddress.Length == 0 || added.ClientAddress == added.PeerAddress
                 ? $"--addr={added.PeerAddress}"
                 : $"--addr={added.ClientAddress} --peer-addr={added.PeerAddress}";
-            return $"lutra serve --id={Id}{(clusterName == "1" ? "" : $" --cluster={clusterName}")} {addresses} --join --peers={peers}";
+            return $"--id={Id}{(clusterName == "1" ? "" : $" --cluster={clusterName}")} {addresses} --join --peers={peers}";
         }
     }
 

@@ -92,7 +92,7 @@ public sealed class MemberTests
         await using var cluster = await RealCluster.StartAsync(1);
         var (code, said) = await LutraProcess.RunAsync("member", "add", $"localhost:{LoopbackPorts.Next()}", "--id=ghost", "--server", cluster.Address(0));
         Assert.Equal(0, code);
-        Assert.Contains("Now start its node: lutra serve --id=ghost", said, StringComparison.Ordinal);
+        Assert.Contains("for lutra serve:  --id=ghost", said, StringComparison.Ordinal);
         await cluster.Client.PutAsync("a", "1");
         Assert.Equal("Member ghost removed.", await LutraProcess.LineAsync("member", "remove", "ghost", "--server", cluster.Address(0)));
         Assert.Single((await cluster.Client.MembersAsync()).Members);

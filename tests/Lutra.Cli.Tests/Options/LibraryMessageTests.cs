@@ -14,7 +14,7 @@ public sealed partial class LibraryMessageTests
         // The names themselves, and the help of lutra serve.
         "OptionTable.cs", "OptionNames.cs", "OptionInfo.cs",
 
-        // A whole command line of lutra serve.
+        // The options of lutra serve, to be pasted.
         "JoinAdvice.cs",
 
         // Concern only members that run lutra etcd, and have a whole command of etcdctl.

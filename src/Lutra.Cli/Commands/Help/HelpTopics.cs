@@ -204,7 +204,7 @@ internal static class HelpTopics
         ["member list"] = new(["lutra member list", "lutra member list -o json"], Reads),
         ["member add"] = new(
             ["lutra member add localhost:8004 --id 4", "lutra member add 4 localhost:8004 --promotion manual"], Writes,
-            "Then start the node with --join; the output shows the command. It becomes a voter once it has caught up."),
+            "Then start the node with --join; the output shows its options. It becomes a voter once it has caught up."),
         ["member remove"] = new(["lutra member remove 4"], "0 done; 1 refused, for example for the last voter; 3 no such member; 5 not done; 7 unknown."),
         ["member promote"] = new(["lutra member promote 4"], "0 done; 1 refused: it has not caught up; 3 no such member; 5 not done."),
         ["member replace"] = new(

@@ -63,9 +63,9 @@ internal sealed class MemberAddCommand : ClientCommand
         var join = new JoinAdvice(added, members.Members, clusterName);
         return string.Join(
             Environment.NewLine,
-            $"Now start its node: {join.Command}",
-            $"  or lutra etcd with {join.OptionsFor(OptionNames.Etcd)}",
-            $"  or embedded with {join.OptionsFor(OptionNames.Embedded)}",
-            $"Use {JoinAdvice.OtherOptions}.");
+            $"Now start its node, {JoinAdvice.Start}",
+            $"  for lutra serve:  {join.ServeOptions}",
+            $"  for lutra etcd:   {join.OptionsFor(OptionNames.Etcd)}",
+            $"  if embedded:      {join.OptionsFor(OptionNames.Embedded)}");
     }
 }

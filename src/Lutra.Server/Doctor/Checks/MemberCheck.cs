@@ -39,13 +39,12 @@ internal static class MemberCheck
     private static Finding NeverStarted(ClusterView cluster, ReportedMember member)
     {
         var join = new JoinAdvice(member.Member, cluster.Members.Select(one => one.Member), cluster.Own.ClusterName);
-        var isServe = cluster.Names == OptionNames.Serve;
-        var advice = isServe
-            ? $"Start it with {JoinAdvice.OtherOptions}:"
+        var advice = cluster.Names == OptionNames.Serve
+            ? $"Start it {JoinAdvice.Start} {join.ServeOptions}"
             : $"Start it at {member.Member.PeerAddress} with {join.OptionsFor(cluster.Names)}.";
         return new Finding(
             "never_started", member.Name, FindingLevel.Warning,
-            $"Node {member.Name} was added, but has never started.", advice, isServe ? join.Command : null)
+            $"Node {member.Name} was added, but has never started.", advice)
         {
             Over = $"Node {member.Name} has started.",
         };

@@ -11,7 +11,7 @@ internal static class MemberVerbs
         {
             Details = """
                 It joins as a learner and becomes a voter once it has caught up. Then start
-                its node with --join; the output shows the command.
+                its node with --join; the output shows its options.
                   add 4 localhost:8004
                 """,
         },
