@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Packages;
@@ -20,13 +19,14 @@ public sealed class DebianPackageTests
         Assert.True(exitCode == 0 && !output.Contains("lutra.service:", StringComparison.Ordinal), output);
     }
 
-    /// <summary>dpkg asks if both the package and the administrator have changed the file. New examples belong in the manual.</summary>
+    /// <summary>dpkg would ask wherever the administrator has edited a conffile that the package changes.</summary>
     [Fact]
-    public void The_settings_are_those_of_0_7_0_so_that_an_upgrade_asks_nothing()
+    public void The_settings_are_no_conffile_so_that_an_upgrade_asks_nothing()
     {
-        var shipped = File.ReadAllBytes(Path.Combine(Repository.Root(), "deploy", "debian", "lutra.conf"));
-        Assert.Equal(
-            "0259ed70d0b6cd87c1b1d9ef10e891f9d206dd82fe27b07f43d3335e4d9dd6bb", Convert.ToHexStringLower(SHA256.HashData(shipped)));
+        Tools.Require("dpkg-deb");
+        var (exitCode, output) = Tool.Run("dpkg-deb", "--info", PackageFolder.File("lutra_*.deb"));
+        Assert.Equal(0, exitCode);
+        Assert.DoesNotContain("conffiles", output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -35,7 +35,7 @@ public sealed class DebianPackageTests
         Tools.Require("dpkg-deb");
         var (exitCode, output) = Tool.Run("dpkg-deb", "--contents", PackageFolder.File("lutra_*.deb"));
         Assert.Equal(0, exitCode);
-        foreach (var file in new[] { "./usr/bin/lutra", "./usr/lib/systemd/system/lutra.service", "./etc/lutra/lutra.conf" })
+        foreach (var file in new[] { "./usr/bin/lutra", "./usr/lib/systemd/system/lutra.service", "./usr/share/lutra/lutra.conf" })
             Assert.Contains(file, output, StringComparison.Ordinal);
     }
 }
