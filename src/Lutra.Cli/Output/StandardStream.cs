@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Lutra.Abstractions.Streams;
 
 namespace Lutra.Cli.Output;
 
@@ -13,7 +14,7 @@ internal sealed class StandardOutputException(string reason, bool readerHasGone)
 /// A file descriptor that was given to this process. Unlike the streams of <see cref="Console"/> it reports a closed pipe, and unlike
 /// <see cref="FileStream"/> it continues at the position where other processes stopped.
 /// </summary>
-internal sealed partial class StandardStream(int descriptor) : Stream
+internal sealed partial class StandardStream(int descriptor) : UnseekableStream
 {
     private const int Interrupted = 4;
     private const int WouldBlockLinux = 11;
@@ -22,17 +23,7 @@ internal sealed partial class StandardStream(int descriptor) : Stream
 
     public override bool CanRead => false;
 
-    public override bool CanSeek => false;
-
     public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public override void Write(ReadOnlySpan<byte> bytes)
     {
@@ -62,10 +53,6 @@ internal sealed partial class StandardStream(int descriptor) : Stream
     }
 
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     private void WaitUntilWritable()
     {

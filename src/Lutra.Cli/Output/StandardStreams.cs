@@ -1,4 +1,5 @@
 using System.Text;
+using Lutra.Abstractions.Streams;
 using Lutra.Abstractions.Text;
 
 namespace Lutra.Cli.Output;
@@ -54,21 +55,11 @@ internal static class StandardStreams
     }
 
     /// <summary>Standard error. A message that cannot be written must not end the process.</summary>
-    private sealed class ErrorStream(Stream inner) : Stream
+    private sealed class ErrorStream(Stream inner) : UnseekableStream
     {
         public override bool CanRead => false;
 
-        public override bool CanSeek => false;
-
         public override bool CanWrite => true;
-
-        public override long Length => throw new NotSupportedException();
-
-        public override long Position
-        {
-            get => throw new NotSupportedException();
-            set => throw new NotSupportedException();
-        }
 
         public override void Write(byte[] buffer, int offset, int count)
         {
@@ -87,9 +78,5 @@ internal static class StandardStreams
         }
 
         public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-        public override void SetLength(long value) => throw new NotSupportedException();
     }
 }

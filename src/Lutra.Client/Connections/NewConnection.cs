@@ -1,4 +1,5 @@
 using System.Net.Security;
+using Lutra.Abstractions.Streams;
 
 namespace Lutra.Client.Connections;
 
@@ -13,23 +14,13 @@ internal sealed class ConnectionRejectedException(string reason) : IOException(r
 /// A connection that says why the server ended it before it sent anything. With TLS 1.3 a client learns only then that its certificate was
 /// rejected.
 /// </summary>
-internal sealed class NewConnection(Stream inner, string reason) : Stream
+internal sealed class NewConnection(Stream inner, string reason) : UnseekableStream
 {
     private bool hasAnswered;
 
     public override bool CanRead => true;
 
-    public override bool CanSeek => false;
-
     public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -71,10 +62,6 @@ internal sealed class NewConnection(Stream inner, string reason) : Stream
     public override void Flush() => inner.Flush();
 
     public override Task FlushAsync(CancellationToken cancellationToken) => inner.FlushAsync(cancellationToken);
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

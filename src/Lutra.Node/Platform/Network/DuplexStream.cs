@@ -1,21 +1,13 @@
+using Lutra.Abstractions.Streams;
+
 namespace Lutra.Node.Platform.Network;
 
 /// <summary>A stream that reads and writes spans and cannot seek.</summary>
-internal abstract class DuplexStream : Stream
+internal abstract class DuplexStream : UnseekableStream
 {
     public override bool CanRead => true;
 
     public override bool CanWrite => true;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public abstract override int Read(Span<byte> buffer);
 
@@ -24,8 +16,4 @@ internal abstract class DuplexStream : Stream
     public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
 
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 }
