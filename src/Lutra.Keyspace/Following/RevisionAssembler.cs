@@ -1,3 +1,4 @@
+using Lutra.Abstractions.Keys;
 using Lutra.Keyspace.Commands;
 
 namespace Lutra.Keyspace.Following;
@@ -48,19 +49,5 @@ internal sealed class RevisionAssembler(long bytesMax = 32 * 1024 * 1024)
         }
 
         return new ForeignRevision(Revision, taken, isComplete);
-    }
-}
-
-internal sealed class KeyComparer : IEqualityComparer<ReadOnlyMemory<byte>>
-{
-    public static readonly KeyComparer Instance = new();
-
-    public bool Equals(ReadOnlyMemory<byte> x, ReadOnlyMemory<byte> y) => x.Span.SequenceEqual(y.Span);
-
-    public int GetHashCode(ReadOnlyMemory<byte> obj)
-    {
-        var hash = default(HashCode);
-        hash.AddBytes(obj.Span);
-        return hash.ToHashCode();
     }
 }

@@ -1,3 +1,4 @@
+using Lutra.Abstractions.Keys;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Reads;

@@ -1,3 +1,5 @@
+using Lutra.Abstractions.Keys;
+
 namespace Lutra.Node.Watches;
 
 /// <summary>
@@ -13,7 +15,7 @@ internal sealed class WatcherIndex
     private static readonly Comparer<Watcher> startOrder = Comparer<Watcher>.Create(static (left, right) =>
         left.Range.From.Span.SequenceCompareTo(right.Range.From.Span) is not 0 and var order ? order : left.Number.CompareTo(right.Number));
 
-    private readonly Dictionary<ReadOnlyMemory<byte>, List<Watcher>> byKey = new(BytesComparer.Instance);
+    private readonly Dictionary<ReadOnlyMemory<byte>, List<Watcher>> byKey = new(KeyComparer.Instance);
     private readonly List<Watcher> unsorted = [];
     private Watcher[] byStart = [];
     private ReadOnlyMemory<byte>[] furthestEnd = [];
@@ -119,26 +121,5 @@ internal sealed class WatcherIndex
                 into.Add(watcher);
             from = middle + 1;
         }
-    }
-
-    private sealed class BytesComparer : IEqualityComparer<ReadOnlyMemory<byte>>, IAlternateEqualityComparer<ReadOnlySpan<byte>, ReadOnlyMemory<byte>>
-    {
-        public static readonly BytesComparer Instance = new();
-
-        public bool Equals(ReadOnlyMemory<byte> left, ReadOnlyMemory<byte> right) => left.Span.SequenceEqual(right.Span);
-
-        public int GetHashCode(ReadOnlyMemory<byte> bytes) => GetHashCode(bytes.Span);
-
-        public bool Equals(ReadOnlySpan<byte> left, ReadOnlyMemory<byte> right) => left.SequenceEqual(right.Span);
-
-        // Randomized per process, which is safe because the dictionary is never enumerated.
-        public int GetHashCode(ReadOnlySpan<byte> bytes)
-        {
-            var hash = new HashCode();
-            hash.AddBytes(bytes);
-            return hash.ToHashCode();
-        }
-
-        public ReadOnlyMemory<byte> Create(ReadOnlySpan<byte> bytes) => bytes.ToArray();
     }
 }

@@ -1,6 +1,5 @@
 using Lutra.Abstractions.Keys;
 using Lutra.Keyspace.Commands;
-using Lutra.Keyspace.Following;
 using Lutra.Keyspace.Reads;
 using Lutra.Keyspace.Store;
 using Lutra.Node.Replica.Context;
