@@ -37,16 +37,6 @@ internal sealed class SimulatedCluster
             node.Start();
     }
 
-    /// <summary>Runs until a node leads and has committed an entry in its term.</summary>
-    public bool ElectLeader(TimeSpan atMost) =>
-        Scheduler.RunUntil(() => Leader?.Loop?.Replica?.Raft.CommittedInTerm == true, atMost);
-
-    /// <summary>Runs until every running node has applied what the leader has committed.</summary>
-    public bool Converge(TimeSpan atMost) => Scheduler.RunUntil(
-        () => Leader?.Loop?.Replica?.Raft is { CommittedInTerm: true } raft && raft.Commit == raft.Last.Index
-            && Nodes.Where(node => node.IsUp).All(node => node.Loop?.Replica?.Keyspace.Applied.Index == raft.Commit),
-        atMost);
-
     private static string AddressOf(int number) => $"n{number}:2379";
 
     private SimulatedNode Add(int number, string[] peers, bool join, Func<LutraNodeOptions, LutraNodeOptions>? adjust)

@@ -19,9 +19,4 @@ internal sealed record NetworkFaults(
     /// <summary>A good local network.</summary>
     public static NetworkFaults None { get; } =
         new(TimeSpan.FromMicroseconds(50), TimeSpan.FromMicroseconds(500), Reset: 0, Stall: 0, TimeSpan.Zero, SplitReads: false, BytesPerMillisecond: 0);
-
-    /// <summary>All faults at once, each rare enough that the cluster makes progress.</summary>
-    public static NetworkFaults Rough { get; } =
-        new(TimeSpan.FromMicroseconds(50), TimeSpan.FromMilliseconds(10), Reset: 0.002, Stall: 0.01, TimeSpan.FromMilliseconds(300), SplitReads: true,
-            BytesPerMillisecond: 0);
 }

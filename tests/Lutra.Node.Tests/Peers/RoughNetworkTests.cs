@@ -46,7 +46,11 @@ public sealed class RoughNetworkTests
     {
         var world = new PeerWorld(seed);
         var faults = world.Scheduler.RandomFor("when");
-        world.Fabric.Faults = NetworkFaults.Rough;
+
+        // All faults at once, each rare enough that the cluster makes progress.
+        world.Fabric.Faults = new NetworkFaults(
+            TimeSpan.FromMicroseconds(50), TimeSpan.FromMilliseconds(10), Reset: 0.002, Stall: 0.01, TimeSpan.FromMilliseconds(300),
+            SplitReads: true, BytesPerMillisecond: 0);
         var nodes = new[] { Start(world, 1, boots: 1), Start(world, 2, boots: 1), Start(world, 3, boots: 1) };
         ulong sent = 0;
         for (var second = 0; second < 40; second++)
