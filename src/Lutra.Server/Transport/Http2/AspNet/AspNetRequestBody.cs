@@ -1,9 +1,10 @@
+using Lutra.Abstractions.Streams;
 using Lutra.Server.Transport.Http2.Hpack;
 
 namespace Lutra.Server.Transport.Http2.AspNet;
 
 /// <summary>The body of a stream as ASP.NET Core reads it. As in Kestrel, it cannot be read synchronously.</summary>
-internal sealed class AspNetRequestBody(Http2Stream stream, AspNetResponse response) : Stream
+internal sealed class AspNetRequestBody(Http2Stream stream, AspNetResponse response) : UnseekableStream
 {
     private static readonly HeaderField[] Continue = [new(":status", "100")];
 
@@ -11,13 +12,7 @@ internal sealed class AspNetRequestBody(Http2Stream stream, AspNetResponse respo
 
     public override bool CanRead => true;
 
-    public override bool CanSeek => false;
-
     public override bool CanWrite => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -34,10 +29,6 @@ internal sealed class AspNetRequestBody(Http2Stream stream, AspNetResponse respo
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
     public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     public override void Flush()
     {
