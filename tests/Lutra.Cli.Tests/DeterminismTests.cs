@@ -24,7 +24,7 @@ public sealed class DeterminismTests
     private static async Task<string[]> Run(string jobs, (string Name, string Value)[] settings)
     {
         var program = Path.Combine(AppContext.BaseDirectory, "lutra.dll");
-        string[] arguments = [program, "sim", $"--seeds={Seeds}", "--seconds=8", "--fingerprints", jobs];
+        string[] arguments = [program, "sim", $"--seeds={Seeds}", "--seconds=8s", "--fingerprints", jobs];
         var start = new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
         foreach (var (name, value) in settings)
             start.Environment[name] = value;

@@ -88,7 +88,7 @@ public sealed class LoginTests : IAsyncLifetime
     {
         await using var store = await FaultyStore.StartAsync(served.Address);
         store.DeniedPath = "/etcdserverpb.Maintenance/Status";
-        var run = await CommandRun.OfAsync($"bench put --workers 1 --warm-up 0 --seconds 1 --user app:x -s {store.Address}".Split(' '));
+        var run = await CommandRun.OfAsync($"bench put --workers 1 --warm-up 0s --seconds 1 --user app:x -s {store.Address}".Split(' '));
         Assert.True(run.Exit == 0, run.Errors);
     }
 
