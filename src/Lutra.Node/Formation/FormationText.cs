@@ -130,7 +130,8 @@ internal static class FormationText
     public static string Called(Hello member, OptionNames names) =>
         $"Not creating a cluster, because node {PrintableText.Of(member.Label)} at {PrintableText.Of(member.PeerAddress)} of the existing "
         + $"cluster {member.Cluster} expects a member at this address. If this node has lost that member's data directory, replace the "
-        + "member there with 'lutra member replace'; this node then joins. "
+        + "member there with 'lutra member replace'; this node then joins, provided that "
+        + $"{names[OptionTable.Peers]} names a running member, such as that one. "
         + $"To create a separate cluster, start with {names[OptionTable.CreateCluster]}.";
 
     public static string CalledByUnidentified(string host, OptionNames names) =>

@@ -129,7 +129,7 @@ public sealed class DiscardTests
         Assert.All(points, point => Assert.Equal(point.Value, backup.Restored("k", new() { Time = point.Time })));
         for (var revision = 2; revision <= upTo; revision++)
             Assert.Equal($"new {revision}", backup.Restored("k", new() { Revision = revision }));
-        Assert.Contains("with --time or --index", backup.Refusal(new() { Revision = upTo + 1 }), StringComparison.Ordinal);
+        Assert.Contains("with --at or --index", backup.Refusal(new() { Revision = upTo + 1 }), StringComparison.Ordinal);
         backup.AssertRestoresAll();
         Assert.Empty(backup.Verify().Problems);
 

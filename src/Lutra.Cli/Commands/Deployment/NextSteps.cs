@@ -36,7 +36,7 @@ internal static class NextSteps
         var before = cluster.Machines.ConvertAll(machine => machine.Settings);
         if (written.Find(machine => !machine.IsNew && !before.Contains(machine.Settings)) is { } changed)
         {
-            yield return "Changed settings apply once you copy them and restart the node. A change of the peers alone can wait:";
+            yield return "Copy the changed settings to each machine, and restart its node unless only the peers have changed:";
             yield return $"  {CopyOf(cluster, changed, MachineSettings.FileName)}";
             if (changed.Settings[OptionTable.BackupTo] is { } backup && !before.Exists(each => each[OptionTable.BackupTo] == backup))
                 yield return $"The backup goes to {backup}.";
@@ -99,16 +99,16 @@ internal static class NextSteps
             yield return "If a machine above was a mistake and has never run, delete its directory instead, and run 'lutra init' again.";
         }
 
-        yield return "Install the package on each new machine, copy its files, and start it there:";
-        yield return $"  {CopyOf(cluster, machine, "*")}";
-        yield return "  systemctl start --no-block lutra    "
-            + $"# or: lutra serve --config {machine.Settings.Folder}/{MachineSettings.FileName}";
         yield return machine.Settings[OptionTable.BackupTo] switch
         {
             null => "The cluster has no backup. To add one, run this command again with --backup-to.",
             ['s' or 'S', '3', ':', ..] => "Before the start, put the bucket's AWS_… variables into /etc/lutra/lutra.env, with mode 600.",
             var path => ForDirectory(path),
         };
+        yield return "Install the package on each new machine, copy its files, and start it there:";
+        yield return $"  {CopyOf(cluster, machine, "*")}";
+        yield return "  systemctl start --no-block lutra    "
+            + $"# or: lutra serve --config {machine.Settings.Folder}/{MachineSettings.FileName}";
     }
 
     private static string ForDirectory(string path) =>

@@ -82,7 +82,7 @@ internal sealed class LogTakeover(BackupContext context, Archive archive, Upload
                     + "Keep the earlier destination for one retention period."
             : applied.Revision > 1
                 ? $"{archive.Location} has no backup of this cluster; starting the timeline {timeline}. "
-                    + "If there was one, check the destination, and that its volume is mounted."
+                    + "That is normal after a restore. Otherwise check the destination, and that its volume is mounted."
             : null;
         Start(timeline, applied, after: -1, warning);
     }

@@ -434,7 +434,7 @@ internal static class OptionTable
         "timeline", "ID", "The id of a timeline, or a prefix of it, as 'lutra backup list' shows it")
     { Property = "BackupRestoreOptions.Timeline", IsOfNode = false };
 
-    public static readonly TextOption RestoreTime = new("time", "TIME", "The state at this time")
+    public static readonly TextOption RestoreTime = new("at", "TIME", "The state at this time")
     { Property = "BackupRestoreOptions.Time", IsOfNode = false };
 
     public static readonly NumberOption<long> RestoreRevision = new("revision", "NUMBER", "The state at this revision")
