@@ -39,6 +39,20 @@ public sealed class StartAdviceTests : IDisposable
     }
 
     [Fact]
+    public async Task A_node_that_waits_for_its_peers_lists_no_empty_cluster()
+    {
+        var (address, absent) = ($"127.0.0.1:{LoopbackPorts.Next()}", $"127.0.0.1:{LoopbackPorts.Next()}");
+        await using var node = await LutraNode.StartAsync(
+            new LutraNodeOptions { Directory = directory, Label = "1", Address = address, Peers = [$"1={address}", $"2={absent}"] });
+        await using var server = await LutraServer.StartAsync(node, new LutraServerOptions { Address = address });
+
+        var run = await CommandRun.OfAsync(["member", "list", "--endpoints", address, "--timeout", "60"]);
+
+        Assert.NotEqual(0, run.Exit);
+        Assert.Contains("in no cluster yet", run.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Recovery_names_the_cluster_for_each_way_of_starting()
     {
         var data = Path.Combine(directory, "data");

@@ -22,7 +22,14 @@ internal sealed class MemberListCommand() : ClientCommand("list", "Lists the mem
 {
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
-        MemberOutput.Write(writer, await client.MembersAsync(cancellationToken));
+        var list = await client.MembersAsync(cancellationToken);
+        if (list.Members is [])
+        {
+            const string Text = "The node that responded is in no cluster yet. Ask another with --endpoints, or run 'lutra doctor'.";
+            throw new LutraException(LutraError.Unavailable, Text);
+        }
+
+        MemberOutput.Write(writer, list);
         return ExitCode.Ok;
     }
 }

@@ -19,7 +19,7 @@ internal static class LeaderCheck
 
         if (cluster.Own is { IsWaiting: true, Repairing: false })
         {
-            const string Text = "The cluster has not formed yet: this node is waiting for its peers.";
+            const string Text = "This node is in no cluster yet: it is waiting for its peers.";
             return [new Finding("not_formed", null, FindingLevel.Problem, Text, string.Join(' ', cluster.Own.Waiting))];
         }
 
