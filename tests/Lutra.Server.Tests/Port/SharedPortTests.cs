@@ -27,6 +27,23 @@ public sealed class SharedPortTests
         }
     }
 
+    [Theory]
+    [InlineData("If-Match")]
+    [InlineData("If-None-Match")]
+    [InlineData("Idempotency-Key")]
+    public async Task An_empty_header_is_refused_over_both_protocols(string header)
+    {
+        await using var server = await RunningServer.StartAsync();
+        foreach (var version in new[] { HttpVersion.Version11, HttpVersion.Version20 })
+        {
+            using var put = Request(HttpMethod.Put, "/key/a", version);
+            put.Content = new StringContent("""{"value":"otter"}""", null, "application/json");
+            put.Headers.TryAddWithoutValidation(header, "");
+            using var refused = await server.Http.SendAsync(put);
+            Assert.Equal((HttpStatusCode.BadRequest, version), (refused.StatusCode, refused.Version));
+        }
+    }
+
     [Fact]
     public async Task Many_streams_of_one_http2_connection_are_served()
     {

@@ -4,6 +4,7 @@ using Lutra.Node.Admission;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Primitives;
 
 namespace Lutra.Server.Transport.Http2.AspNet;
 
@@ -91,8 +92,12 @@ internal sealed class AspNetStream(AspNetServer server, Http2Connection connecti
         IHeaderDictionary headers = new HeaderDictionary(Head.Fields.Length);
         foreach (var (name, value) in Head.Fields)
         {
-            if (name[0] != ':')
-                headers.Append(name, Ascii.IsValid(value) ? value : Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(value)));
+            if (name[0] == ':')
+                continue;
+
+            // Append would drop an empty value, and so turn a write with an empty If-Match into one without a condition.
+            var text = Ascii.IsValid(value) ? value : Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(value));
+            headers[name] = StringValues.Concat(headers[name], text);
         }
 
         // etcd's clients send lists of addresses, the path of a socket or a custom name as the authority.
