@@ -28,9 +28,11 @@ public sealed class AuthBootstrapTests : IAsyncLifetime
         await node.CatchUpAsync(showsData: true, CancellationToken.None);
         using var http = new HttpClient { BaseAddress = new Uri($"http://{server.Address}") };
         using var range = new StringContent("""{"key":"YQ=="}""");
+        using var login = new StringContent("""{"name":"root","password":"secret"}""");
 
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.GetAsync("key/a")).StatusCode);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.PostAsync("v3/kv/range", range)).StatusCode);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.PostAsync("v3/auth/authenticate", login)).StatusCode);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.GetAsync("readyz/authentication")).StatusCode);
         Assert.Equal(HttpStatusCode.OK, (await http.GetAsync("status")).StatusCode);
 

@@ -65,12 +65,8 @@ internal sealed class Authenticator : IDisposable
         async ValueTask<CallerNode> SlowAsync(RequestCredentials given)
         {
             await node.CatchUpAsync(showsData, stop);
-            if (showsData && IsBootstrapping(node) && !node.Auth.IsEnabled)
-            {
-                var awaited = node.Options.Follower is null ? "enable authentication" : "copy the users of its source";
-                throw new LutraException(
-                    LutraError.Unavailable, $"This node is waiting for its cluster to {awaited}. Nothing was changed.");
-            }
+            if (showsData && AwaitsUsers(node))
+                throw NoUsersYet(node);
 
             // A node that waits for its cluster may still say so.
             if ((showsData || node.HasCaughtUp) && RefusalOf(node) is { } refusal)
@@ -103,8 +99,12 @@ internal sealed class Authenticator : IDisposable
         LutraNode node, ClientAccount client, string name, string password, AccessRecord? record, CancellationToken stop)
     {
         // A restarted node may not know the issuer yet.
-        if (!node.HasCaughtUp && WorkloadToken.Parse(password) is not null)
+        if (AwaitsUsers(node) || (!node.HasCaughtUp && WorkloadToken.Parse(password) is not null))
             await node.CatchUpAsync(showsData: true, stop);
+
+        // If it heard that no login is needed, etcd's client would stay anonymous for good.
+        if (AwaitsUsers(node))
+            throw NoUsersYet(node);
         if (node.Auth.IsEnabled && WorkloadTokenIn(node, password) is { } workload)
         {
             record?.Identify(null, CredentialKind.WorkloadToken);
@@ -130,6 +130,14 @@ internal sealed class Authenticator : IDisposable
     // Until the cluster has the users that it is meant to have, anybody would be root.
     private bool IsBootstrapping(LutraNode node) => options.Bootstrap is { IsCompleted: false }
         || (node.Options.Follower is { HasCredentials: true } && node.Lifecycle.Running is not { Following.AwaitsCopy: false });
+
+    private bool AwaitsUsers(LutraNode node) => IsBootstrapping(node) && !node.Auth.IsEnabled;
+
+    private static LutraException NoUsersYet(LutraNode node)
+    {
+        var awaited = node.Options.Follower is null ? "enable authentication" : "copy the users of its source";
+        return new(LutraError.Unavailable, $"This node is waiting for its cluster to {awaited}. Nothing was changed.");
+    }
 
     private WorkloadVerifier WorkloadsOf(LutraNode node) => WorkloadVerifier.Of(node, options.Time);
 
