@@ -49,7 +49,7 @@ public readonly record struct KeyRange(ReadOnlyMemory<byte> From, ReadOnlyMemory
         IsSingleKey == other.IsSingleKey && Content.Same(From, other.From) && Content.Same(End ?? default, other.End ?? default);
 
     /// <inheritdoc/>
-    public override int GetHashCode() => Content.Hash(From);
+    public override int GetHashCode() => HashCode.Combine(Content.Hash(From), Content.Hash(End ?? default));
 
     /// <inheritdoc/>
     public override string ToString() =>
