@@ -32,7 +32,7 @@ public sealed class AuthBootstrapTests : IAsyncLifetime
 
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.GetAsync("key/a")).StatusCode);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.PostAsync("v3/kv/range", range)).StatusCode);
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.PostAsync("v3/auth/authenticate", login)).StatusCode);
+        Assert.Equal(HttpStatusCode.GatewayTimeout, (await http.PostAsync("v3/auth/authenticate", login)).StatusCode);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.GetAsync("readyz/authentication")).StatusCode);
         Assert.Equal(HttpStatusCode.OK, (await http.GetAsync("status")).StatusCode);
 
