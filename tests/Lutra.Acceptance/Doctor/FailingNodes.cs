@@ -82,7 +82,8 @@ internal static class FailingNodes
         await cluster[3].ExitedAsync(ExitTimeout);
 
         await cluster.RunAsPrintedAsync(finding.Command);
-        cluster.StartAsPrinted(3, (await cluster.FindsAsync("Node 3 was added, but has never started")).Command);
+        var advice = (await cluster.FindsAsync("Node 3 was added, but has never started")).Advice;
+        cluster.StartAsPrinted(3, $"lutra serve {advice[advice.IndexOf("--id=", StringComparison.Ordinal)..]}");
         await cluster.HealthyAsync();
     }
 
