@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Lutra.Bench.Compare;
 
-/// <summary>What a small put costs in the parts of a node that more cores cannot share: the loop, the applier, and the collector's pauses.</summary>
+/// <summary>What a small put costs where more cores cannot help: in the loop, the applier, and the collector's pauses.</summary>
 internal static class StagesBench
 {
     private const int Puts = 200_000;
