@@ -28,18 +28,21 @@ public sealed class SharedPortTests
     }
 
     [Theory]
-    [InlineData("If-Match")]
-    [InlineData("If-None-Match")]
-    [InlineData("Idempotency-Key")]
-    public async Task An_empty_header_is_refused_over_both_protocols(string header)
+    [InlineData("If-Match", "")]
+    [InlineData("If-None-Match", "")]
+    [InlineData("Idempotency-Key", "")]
+    [InlineData("Idempotency-Key", "café")]
+    public async Task A_header_that_is_empty_or_not_UTF8_is_refused_over_both_protocols(string header, string latin1)
     {
         await using var server = await RunningServer.StartAsync();
+        using var handler = new SocketsHttpHandler { UseProxy = false, RequestHeaderEncodingSelector = (_, _) => Encoding.Latin1 };
+        using var http = new HttpClient(handler) { BaseAddress = server.Http.BaseAddress };
         foreach (var version in new[] { HttpVersion.Version11, HttpVersion.Version20 })
         {
             using var put = Request(HttpMethod.Put, "/key/a", version);
             put.Content = new StringContent("""{"value":"otter"}""", null, "application/json");
-            put.Headers.TryAddWithoutValidation(header, "");
-            using var refused = await server.Http.SendAsync(put);
+            put.Headers.TryAddWithoutValidation(header, latin1);
+            using var refused = await http.SendAsync(put);
             Assert.Equal((HttpStatusCode.BadRequest, version), (refused.StatusCode, refused.Version));
         }
     }

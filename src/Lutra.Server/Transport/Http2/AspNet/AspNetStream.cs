@@ -1,6 +1,8 @@
 using System.Net;
 using System.Text;
+using System.Text.Unicode;
 using Lutra.Node.Admission;
+using Lutra.Server.Transport.Http2.Hpack;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -84,8 +86,12 @@ internal sealed class AspNetStream(AspNetServer server, Http2Connection connecti
     private int? RefusalOf(string path) =>
         Head.Fields.Length > FieldsMax ? StatusCodes.Status431RequestHeaderFieldsTooLarge
         : !path.StartsWith('/') ? StatusCodes.Status404NotFound
-        : path.Contains("%00", StringComparison.Ordinal) ? StatusCodes.Status400BadRequest
+        : path.Contains("%00", StringComparison.Ordinal) || !Array.TrueForAll(Head.Fields, IsText) ? StatusCodes.Status400BadRequest
         : null;
+
+    // Kestrel refuses other bytes too. Decoding them would make different values equal, such as two idempotency keys.
+    private static bool IsText(HeaderField field) =>
+        field.IsPseudo || Ascii.IsValid(field.Value) || Utf8.IsValid(Encoding.Latin1.GetBytes(field.Value));
 
     private IHeaderDictionary RequestHeaders()
     {
