@@ -93,7 +93,7 @@ internal static class NextSteps
     {
         if (!cluster.Machines.TrueForAll(each => each.IsNew))
         {
-            yield return "Tell the running cluster of each new machine, with one of:";
+            yield return $"After '. {ShellWord.QuoteIfNeeded(cluster.Script)}', tell the running cluster of each new machine, with one of:";
             yield return $"  lutra member add {ShellWord.QuoteIfNeeded(machine.PeerAddress)} --id {machine.Id}";
             yield return $"  lutra member replace OLD_ID {ShellWord.QuoteIfNeeded(machine.PeerAddress)} --id {machine.Id}";
             yield return "If a machine above was a mistake and has never run, delete its directory instead, and run 'lutra init' again.";

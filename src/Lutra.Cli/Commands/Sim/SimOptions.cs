@@ -15,7 +15,8 @@ internal sealed class SimOptions
     private readonly DurationOption seconds = new("--seconds", "How long faults occur, in virtual time [default: random, 10s to 60s]")
     {
         // A bare number may have a fraction here.
-        CustomParser = result => decimal.TryParse(result.Tokens[^1].Value, CultureInfo.InvariantCulture, out var number)
+        CustomParser = result =>
+            decimal.TryParse(result.Tokens[^1].Value, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number)
             && number is > 0 and < 1_000_000
                 ? TimeSpan.FromSeconds((double)number)
                 : DurationOption.Parse("--seconds", result),
