@@ -45,8 +45,8 @@ internal static class ClusterUsage
         /// <summary>CPU time of the thread that flushes, merges and hashes a node's tables. Linux only; elsewhere zero.</summary>
         public TimeSpan BackgroundCpuOf(int node) => SchedulerTime(cluster.Process(node).Id, "lutra backgroun", RunningField);
 
-        /// <summary>CPU time of the thread of a node's stage, such as "applier". Linux only; elsewhere zero.</summary>
-        public TimeSpan StageCpuOf(int node, string stage) => SchedulerTime(cluster.Process(node).Id, $"lutra {stage}", RunningField);
+        /// <summary>CPU time of the thread that applies a node's log. Linux only; elsewhere zero.</summary>
+        public TimeSpan ApplierCpuOf(int node) => SchedulerTime(cluster.Process(node).Id, "lutra applier", RunningField);
 
         /// <summary>Waits for the end of background work, such as merges, and returns the CPU time until then.</summary>
         public async Task<TimeSpan> SettleAsync()

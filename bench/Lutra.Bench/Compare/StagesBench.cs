@@ -2,15 +2,15 @@ using System.Globalization;
 
 namespace Lutra.Bench.Compare;
 
-/// <summary>What a small put costs where more cores cannot help: in the loop, the applier, and the collector's pauses.</summary>
+/// <summary>What a small put costs in the parts of a node that more cores cannot share: the applier, and the collector's pauses.</summary>
 internal static class StagesBench
 {
     private const int Puts = 200_000;
 
     public static async Task<int> RunAsync(string lutra)
     {
-        Console.WriteLine("| for each put | allocated bytes | loop's µs | applier's µs | paused µs | puts/s that those allow |");
-        Console.WriteLine("| --- | --- | --- | --- | --- | --- |");
+        Console.WriteLine("| for each put | allocated bytes | applier's µs | paused µs | puts/s that those allow |");
+        Console.WriteLine("| --- | --- | --- | --- | --- |");
         await MeasureAsync(lutra, "");
         if (Stores.Baseline is { } baseline)
             await MeasureAsync(baseline, "baseline's ");
@@ -33,19 +33,17 @@ internal static class StagesBench
     {
         var metrics = await cluster.MetricsAsync(node);
         return new(
-            metrics["dotnet_gc_allocated_bytes_total"], cluster.StageCpuOf(node, "loop").TotalMicroseconds,
-            cluster.StageCpuOf(node, "applier").TotalMicroseconds, metrics["dotnet_gc_pause_seconds_total"] * 1e6);
+            metrics["dotnet_gc_allocated_bytes_total"], cluster.ApplierCpuOf(node).TotalMicroseconds,
+            metrics["dotnet_gc_pause_seconds_total"] * 1e6);
     }
 
     private static void WriteRow(string name, Totals before, Totals after)
     {
-        var loop = (after.LoopMicros - before.LoopMicros) / Puts;
         var (applier, paused) = ((after.ApplierMicros - before.ApplierMicros) / Puts, (after.PausedMicros - before.PausedMicros) / Puts);
-        var ceiling = 1e6 / (Math.Max(loop, applier) + paused);
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"| {name} | {(after.Bytes - before.Bytes) / Puts:N0} | {loop:N1} | {applier:N1} | {paused:N1} | {ceiling:N0} |"));
+            $"| {name} | {(after.Bytes - before.Bytes) / Puts:N0} | {applier:N1} | {paused:N1} | {1e6 / (applier + paused):N0} |"));
     }
 
-    private sealed record Totals(double Bytes, double LoopMicros, double ApplierMicros, double PausedMicros);
+    private sealed record Totals(double Bytes, double ApplierMicros, double PausedMicros);
 }
