@@ -109,6 +109,9 @@ internal sealed class WidthBench(string lutra, RealCluster cluster, int keys)
         await CommandAsync("export of keys that each have a lease", "export --prefix leased/ leased.jsonl");
         await CommandAsync("del --prefix of those", "del --prefix leased/ --yes");
         await CommandAsync("import of keys that each have a time to live", "import leased.jsonl");
+        var ofConsul = Enumerable.Range(0, keys).Select(number => new { key = $"consul/{number}", flags = 0, value = "dmFsdWU=" });
+        await File.WriteAllTextAsync(Path.Combine(cluster.Folder, "consul.json"), JsonSerializer.Serialize(ofConsul));
+        await CommandAsync("import of an export of Consul", "import consul.json");
     }
 
     private async Task MeasureRepairsAsync()
@@ -144,6 +147,7 @@ internal sealed class WidthBench(string lutra, RealCluster cluster, int keys)
         await CommandAsync("apply, with its review, on a terminal", "apply shop.json --prefix shop/ --yes", isOnTerminal: true);
         await CommandAsync("cp, with its review", "cp shop/ copy/ --yes");
         await CommandAsync("run with those settings", "run --prefix shop/ -- true");
+        await CommandAsync("the same with a registration", "run --prefix shop/ --register services/a=here --deregister-delay 0 -- sleep 1");
         await CommandAsync("run with their file", "run --file shop.json -- true");
     }
 
