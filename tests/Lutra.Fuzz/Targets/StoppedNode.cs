@@ -7,7 +7,9 @@ internal static class StoppedNode
 
     private static async Task<LutraNode> OpenAsync()
     {
-        var node = await LutraNode.StartInMemoryAsync();
+        // A password is hashed before the refusal, which at the usual cost would count as a slow parser on a busy machine.
+        var node = await LutraNode.StartAsync(new LutraNodeOptions { InMemory = true, BcryptCost = 4 });
+        await node.WaitUntilReadyAsync();
         await node.CatchUpAsync(showsData: true);
         await node.StopAsync();
         return node.HasCaughtUp ? node : throw new InvalidOperationException("Requests would be refused before they are parsed.");
