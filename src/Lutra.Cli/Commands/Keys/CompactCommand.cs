@@ -19,7 +19,7 @@ internal sealed class CompactCommand : ClientCommand
     private readonly Confirmation confirmation = new("Print the revision", Confirmation.NeverAsks);
     private readonly Option<long?> keep = new("--keep") { Description = "Keep this many revisions before the current one instead; 0 keeps only the current values", HelpName = "NUMBER" };
 
-    private CompactCommand()
+    public CompactCommand()
         : base("compact", "Deletes old versions of keys")
     {
         // The name in etcdctl.
@@ -28,8 +28,6 @@ internal sealed class CompactCommand : ClientCommand
         Add(keep);
         confirmation.AddTo(this);
     }
-
-    public static Command Create() => new CompactCommand();
 
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {

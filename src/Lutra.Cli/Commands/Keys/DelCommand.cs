@@ -17,7 +17,7 @@ internal sealed class DelCommand : ClientCommand
     private readonly BeyondFolderOption beyondFolder = new();
     private readonly Confirmation confirmation = new("Count the keys, show the first ones", "Delete a range without confirmation");
 
-    private DelCommand()
+    public DelCommand()
         : base("del", "Deletes a key, or a range of keys")
     {
         Aliases.Add("delete");
@@ -26,8 +26,6 @@ internal sealed class DelCommand : ClientCommand
         Add(beyondFolder);
         confirmation.AddTo(this);
     }
-
-    public static Command Create() => new DelCommand();
 
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {

@@ -24,7 +24,7 @@ internal sealed class GetCommand : ClientCommand
     private readonly MomentOption at = MomentOption.At();
     private readonly LocalOption local = new();
 
-    private GetCommand()
+    public GetCommand()
         : base("get", "Prints the value of a key, or the keys and values of a prefix")
     {
         keys.AddTo(this);
@@ -36,8 +36,6 @@ internal sealed class GetCommand : ClientCommand
         Add(at);
         Add(local);
     }
-
-    public static Command Create() => new GetCommand();
 
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {

@@ -15,7 +15,7 @@ internal sealed class KeysCommand : ClientCommand
     private readonly Option<bool> count = new("--count") { Description = "Only count the keys" };
     private readonly LocalOption local = new();
 
-    private KeysCommand()
+    public KeysCommand()
         : base("keys", "Lists keys in order")
     {
         Aliases.Add("ls");
@@ -26,8 +26,6 @@ internal sealed class KeysCommand : ClientCommand
         Add(count);
         Add(local);
     }
-
-    public static Command Create() => new KeysCommand();
 
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {

@@ -26,7 +26,7 @@ internal sealed class PutCommand : ClientCommand
         HelpName = "N",
     };
 
-    private PutCommand()
+    public PutCommand()
         : base("put", "Writes a key")
     {
         Aliases.Add("set");
@@ -39,8 +39,6 @@ internal sealed class PutCommand : ClientCommand
         Add(ifAbsent);
         Add(ifRevision);
     }
-
-    public static Command Create() => new PutCommand();
 
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {

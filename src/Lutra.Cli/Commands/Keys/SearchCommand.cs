@@ -17,7 +17,7 @@ internal sealed class SearchCommand : ClientCommand
     private readonly ShowValuesOption values = new() { Description = "Show the matches, without masks [default: masked, on a terminal]" };
     private readonly LocalOption local = new();
 
-    private SearchCommand()
+    public SearchCommand()
         : base("search", "Finds the keys whose name or value contains a text")
     {
         Add(text);
@@ -25,8 +25,6 @@ internal sealed class SearchCommand : ClientCommand
         Add(values);
         Add(local);
     }
-
-    public static Command Create() => new SearchCommand();
 
     protected override async Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)

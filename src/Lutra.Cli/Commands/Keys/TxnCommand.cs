@@ -13,7 +13,7 @@ internal sealed class TxnCommand : ClientCommand
     private readonly Option<string[]> otherwise = new("--else") { Description = "An operation to run if a compare fails" };
     private readonly BeyondFolderOption beyondFolder = new();
 
-    private TxnCommand()
+    public TxnCommand()
         : base("txn", "Runs an atomic transaction with compares, reads and writes")
     {
         Add(compares);
@@ -21,8 +21,6 @@ internal sealed class TxnCommand : ClientCommand
         Add(otherwise);
         Add(beyondFolder);
     }
-
-    public static Command Create() => new TxnCommand();
 
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {

@@ -8,10 +8,8 @@ namespace Lutra.Cli.Commands.Members;
 /// <summary><c>lutra leader</c> and <c>lutra leader transfer</c>.</summary>
 internal sealed class LeaderCommand : ClientCommand
 {
-    private LeaderCommand()
+    public LeaderCommand()
         : base("leader", "Shows the current leader") => Add(new LeaderTransferCommand());
-
-    public static Command Create() => new LeaderCommand();
 
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {

@@ -21,7 +21,7 @@ internal sealed class LockCommand : JobCommand
     private readonly DurationOption grace = new("--grace", "With --graceful, the time from a request to stop to SIGKILL [default: 10s]");
     private readonly Option<bool> show = new("--show") { Description = "List the holder and the waiters instead of running a command" };
 
-    private LockCommand()
+    public LockCommand()
         : base("lock", "Runs a command on one machine at a time")
     {
         Add(name);
@@ -34,8 +34,6 @@ internal sealed class LockCommand : JobCommand
         Add(grace);
         Add(show);
     }
-
-    public static Command Create() => new LockCommand();
 
     protected override Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)

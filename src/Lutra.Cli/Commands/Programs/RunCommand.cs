@@ -28,7 +28,7 @@ internal sealed class RunCommand : JobCommand
     private readonly RolloutFlags rollout = new();
     private readonly RegistrationFlags registration = new();
 
-    private RunCommand()
+    public RunCommand()
         : base("run", "Runs a program with a prefix as its environment")
     {
         Add(Words);
@@ -41,8 +41,6 @@ internal sealed class RunCommand : JobCommand
         Add(Graceful);
         Add(grace);
     }
-
-    public static Command Create() => new RunCommand();
 
     protected override Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)

@@ -17,7 +17,7 @@ internal sealed class WatchCommand : JobCommand
     private readonly WatchInputOptions input = new();
     private readonly PassUserOption passUser = new();
 
-    private WatchCommand()
+    public WatchCommand()
         : base("watch", "Prints changes of keys, or runs a command after them")
     {
         keys.AddTo(this);
@@ -30,8 +30,6 @@ internal sealed class WatchCommand : JobCommand
         Array.ForEach(input.All, Add);
         Add(passUser);
     }
-
-    public static Command Create() => new WatchCommand();
 
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {

@@ -31,7 +31,7 @@ internal sealed class RecoverCommand : OfflineCommand
 
     private readonly Confirmation confirmation = new("Show what can be recovered");
 
-    private RecoverCommand()
+    public RecoverCommand()
         : base("recover", "Creates a new cluster from the remaining directories after a majority of the nodes is lost. The nodes must be stopped")
     {
         Add(folders);
@@ -40,8 +40,6 @@ internal sealed class RecoverCommand : OfflineCommand
         Add(jump);
         confirmation.AddTo(this);
     }
-
-    public static Command Create() => new RecoverCommand();
 
     protected override ExitCode Run(ParseResult parsed, ResultWriter writer)
     {

@@ -30,7 +30,7 @@ internal sealed class DiffCommand : ClientCommand
     private readonly ShowValuesOption showValues = new() { Description = "With a file: include values [default: only on a terminal]" };
     private readonly BackupSourceOptions backup = new();
 
-    private DiffCommand()
+    public DiffCommand()
         : base("diff", "Compares two points in time, two keys or folders, or a file with a prefix")
     {
         keys.AddTo(this);
@@ -43,8 +43,6 @@ internal sealed class DiffCommand : ClientCommand
         Add(showValues);
         backup.AddTo(this);
     }
-
-    public static Command Create() => new DiffCommand();
 
     protected override Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)

@@ -27,7 +27,7 @@ internal sealed class HistoryCommand : ClientCommand
     private readonly Option<bool> leases = new("--leases") { Description = "Add the lease as a column to plain output" };
     private readonly BackupSourceOptions backup = new();
 
-    private HistoryCommand()
+    public HistoryCommand()
         : base("history", "Shows who changed keys, and when")
     {
         keys.AddTo(this);
@@ -40,8 +40,6 @@ internal sealed class HistoryCommand : ClientCommand
         Add(leases);
         backup.AddTo(this);
     }
-
-    public static Command Create() => new HistoryCommand();
 
     protected override Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)

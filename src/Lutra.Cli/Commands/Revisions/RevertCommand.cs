@@ -21,7 +21,7 @@ internal sealed class RevertCommand : ClientCommand
     private readonly ReversalOptions reversal = new();
     private readonly BackupSourceOptions backup = new();
 
-    private RevertCommand()
+    public RevertCommand()
         : base("revert", "Puts keys back as they were at an earlier time, with new writes")
     {
         keys.AddTo(this);
@@ -31,8 +31,6 @@ internal sealed class RevertCommand : ClientCommand
         reversal.AddTo(this);
         backup.AddTo(this);
     }
-
-    public static Command Create() => new RevertCommand();
 
     protected override async Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)

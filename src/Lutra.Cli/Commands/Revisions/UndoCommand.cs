@@ -15,15 +15,13 @@ internal sealed class UndoCommand : ClientCommand
     private readonly KeySelection keys = new(KeyForms.None);
     private readonly ReversalOptions reversal = new();
 
-    private UndoCommand()
+    public UndoCommand()
         : base("undo", "Reverts the changes of a revision with new writes")
     {
         Add(revision);
         keys.AddTo(this);
         reversal.AddTo(this);
     }
-
-    public static Command Create() => new UndoCommand();
 
     protected override Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)

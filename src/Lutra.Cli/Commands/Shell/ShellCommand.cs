@@ -16,15 +16,13 @@ internal sealed class ShellCommand : ClientCommand
 
     private readonly ProgramCommands commands;
 
-    private ShellCommand(ProgramCommands commands)
+    public ShellCommand(ProgramCommands commands)
         : base("shell", "Runs commands from the terminal or a pipe: put, get, delete, getall, leader, members, help, exit ...")
     {
         this.commands = commands;
         Add(servers);
         Add(sync);
     }
-
-    public static Command Create(ProgramCommands commands) => new ShellCommand(commands);
 
     protected override IReadOnlyList<string> EndpointsOf(ParseResult parsed)
     {

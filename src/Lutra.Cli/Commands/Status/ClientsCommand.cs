@@ -39,7 +39,7 @@ internal sealed class ClientsCommand : ClientCommand
         HelpName = "NUMBER",
     };
 
-    private ClientsCommand()
+    public ClientsCommand()
         : base("clients", "Lists the clients of all nodes, the costliest first")
     {
         HasNoTransport();
@@ -48,8 +48,6 @@ internal sealed class ClientsCommand : ClientCommand
         Add(sort);
         Add(limit);
     }
-
-    public static Command Create() => new ClientsCommand();
 
     protected override async Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)

@@ -15,10 +15,8 @@ internal sealed class DoctorCommand : ClientCommand
     // One node has responded by then, and another that hangs must not hold back its findings.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    private DoctorCommand()
+    public DoctorCommand()
         : base("doctor", "Checks the cluster for current and upcoming problems, and suggests fixes") => HasNoTransport();
-
-    public static Command Create() => new DoctorCommand();
 
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {

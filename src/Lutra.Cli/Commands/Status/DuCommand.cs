@@ -22,15 +22,13 @@ internal sealed class DuCommand : ClientCommand
         HelpName = "NUMBER",
     };
 
-    private DuCommand()
+    public DuCommand()
         : base("du", "Shows the keys, live bytes and history of each folder")
     {
         HasNoTransport();
         keys.AddTo(this);
         Add(limit);
     }
-
-    public static Command Create() => new DuCommand();
 
     protected override async Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)

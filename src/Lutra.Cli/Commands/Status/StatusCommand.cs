@@ -7,15 +7,8 @@ using Lutra.Server.Doctor;
 
 namespace Lutra.Cli.Commands.Status;
 
-internal sealed class StatusCommand : ClientCommand
+internal sealed class StatusCommand() : ClientCommand("status", "Shows the members, problems, disks, quota, certificates and backups")
 {
-    private StatusCommand()
-        : base("status", "Shows the members, problems, disks, quota, certificates and backups")
-    {
-    }
-
-    public static Command Create() => new StatusCommand();
-
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
         await using var reports = ReportsOf(parsed);

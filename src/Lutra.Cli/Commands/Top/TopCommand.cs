@@ -16,14 +16,12 @@ internal sealed class TopCommand : ClientCommand
 
     private readonly DurationOption interval = new("--interval", "The refresh interval [default: 1s; without a terminal: print once]");
 
-    private TopCommand()
+    public TopCommand()
         : base("top", "Shows the cluster live: members, load, disks, and what is wrong")
     {
         HasNoTransport();
         Add(interval);
     }
-
-    public static Command Create() => new TopCommand();
 
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {

@@ -13,15 +13,13 @@ internal sealed class ExportCommand : ClientCommand
     private readonly KeySelection range = new(KeyForms.Range);
     private readonly MomentOption moment = MomentOption.At();
 
-    private ExportCommand()
+    public ExportCommand()
         : base("export", "Exports keys and values as lines of JSON, all at one revision")
     {
         Add(file);
         range.AddTo(this);
         Add(moment);
     }
-
-    public static Command Create() => new ExportCommand();
 
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {

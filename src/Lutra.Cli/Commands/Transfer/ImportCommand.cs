@@ -37,7 +37,7 @@ internal sealed class ImportCommand : ClientCommand
     private readonly Confirmation confirmation = new("Count the keys that would be written", Confirmation.NeverAsks);
     private readonly FromEtcdOptions etcd;
 
-    private ImportCommand()
+    public ImportCommand()
         : base("import", "Imports keys and values from a JSON file, or copies a running etcd")
     {
         Add(file);
@@ -49,8 +49,6 @@ internal sealed class ImportCommand : ClientCommand
         etcd = new FromEtcdOptions(overwrite);
         etcd.AddTo(this);
     }
-
-    public static Command Create() => new ImportCommand();
 
     protected override async Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
