@@ -43,6 +43,15 @@ internal sealed class ResultWriter(OutputFormat asked)
 
     public static void Json(JsonNode node) => Console.Out.WriteLine(node.ToJsonString(Console.IsOutputRedirected ? null : Indented));
 
+    /// <summary>Writes a result that is one line unless JSON was asked for.</summary>
+    public void Write(JsonNode json, string line)
+    {
+        if (IsJson)
+            Json(json);
+        else
+            Console.Out.WriteLine(line);
+    }
+
     /// <summary>A terminal gets the value as text. A pipe gets its bytes, with a line end only if a format was chosen.</summary>
     public void WriteValue(ReadOnlySpan<byte> value)
     {

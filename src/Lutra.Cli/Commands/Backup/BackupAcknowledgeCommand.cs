@@ -17,12 +17,10 @@ internal sealed class BackupAcknowledgeCommand : ClientCommand
     {
         await using var reports = ReportsOf(parsed);
         var count = (await reports.AcknowledgeBackupDamageAsync(EndpointsOf(parsed), cancellationToken)).Reply.Acknowledged;
-        if (writer.IsJson)
-            ResultWriter.Json(new JsonObject { ["acknowledged"] = count });
-        else if (count == 0)
-            Console.Out.WriteLine("The cluster knows of no new damage to its backup.");
-        else
-            Console.Out.WriteLine($"Acknowledged {Plural.Of(count, "finding", "findings")}. Nothing was repaired or deleted.");
+        var line = count == 0
+            ? "The cluster knows of no new damage to its backup."
+            : $"Acknowledged {Plural.Of(count, "finding")}. Nothing was repaired or deleted.";
+        writer.Write(new JsonObject { ["acknowledged"] = count }, line);
         return ExitCode.Ok;
     }
 }

@@ -10,10 +10,7 @@ internal sealed class BackupRenewCommand()
     protected override ExitCode RunOnBackup(ParseResult parsed, ResultWriter writer)
     {
         var timeline = With(parsed, tools => tools.Renew(TimelineOf(parsed)));
-        if (writer.IsJson)
-            ResultWriter.Json(new JsonObject { ["timeline"] = timeline.ToString() });
-        else
-            Console.Out.WriteLine($"Requested a new base copy of timeline {timeline}.");
+        writer.Write(new JsonObject { ["timeline"] = timeline.ToString() }, $"Requested a new base copy of timeline {timeline}.");
         ErrorOutput.Hint("Its cluster must be running, and normally begins within a minute. 'lutra backup list' shows the result.");
         return ExitCode.Ok;
     }

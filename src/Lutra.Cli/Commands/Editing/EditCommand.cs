@@ -136,10 +136,9 @@ internal sealed class EditCommand : ClientCommand
 
     private static ExitCode Report(ResultWriter writer, Revision revision, bool hasChanged)
     {
-        if (writer.IsJson)
-            ResultWriter.Json(new JsonObject { ["revision"] = revision.Value, ["changed"] = hasChanged });
-        else
-            Console.Out.WriteLine(hasChanged ? $"Saved as revision {revision}." : "No changes.");
+        writer.Write(
+            new JsonObject { ["revision"] = revision.Value, ["changed"] = hasChanged },
+            hasChanged ? $"Saved as revision {revision}." : "No changes.");
         return ExitCode.Ok;
     }
 }

@@ -52,10 +52,7 @@ internal sealed class CompactCommand : ClientCommand
             // Fewer revisions are left than should be kept.
         }
 
-        if (writer.IsJson)
-            ResultWriter.Json(new JsonObject { [confirmation.IsDryRun(parsed) ? "would_compact" : "compacted"] = target });
-        else
-            Console.Out.WriteLine(target);
+        writer.Write(new JsonObject { [confirmation.IsDryRun(parsed) ? "would_compact" : "compacted"] = target }, $"{target}");
         return ExitCode.Ok;
     }
 

@@ -42,10 +42,7 @@ internal sealed class DelCommand : ClientCommand
         }
 
         var done = await client.DeleteAsync(new DeleteOperation(what), default, cancellationToken);
-        if (writer.IsJson)
-            ResultWriter.Json(new JsonObject { ["deleted"] = done.Deleted, ["revision"] = done.Revision.Value });
-        else
-            Console.Out.WriteLine(done.Deleted);
+        writer.Write(new JsonObject { ["deleted"] = done.Deleted, ["revision"] = done.Revision.Value }, $"{done.Deleted}");
         if (!what.IsSingleKey && done.Deleted > 0 && (writer.IsTable || what == KeyRange.All) && CanUndo(client))
             ErrorOutput.Hint($"To get the keys back: lutra undo {done.Revision}");
         return ExitCodeOf(parsed, done.Deleted);
@@ -63,10 +60,9 @@ internal sealed class DelCommand : ClientCommand
             ErrorOutput.Hint($"  {ResultWriter.Text(each.Key.Span)}");
         if (found.Count > found.KeyValues.Length)
             ErrorOutput.Hint($"  ... and {Plural.Of(found.Count - found.KeyValues.Length, "more key")}; lutra keys lists all");
-        if (writer.IsJson)
-            ResultWriter.Json(new JsonObject { ["deleted"] = 0, ["revision"] = found.Revision.Value, ["would_delete"] = found.Count });
-        else
-            Console.Out.WriteLine(found.Count);
+        writer.Write(
+            new JsonObject { ["deleted"] = 0, ["revision"] = found.Revision.Value, ["would_delete"] = found.Count },
+            $"{found.Count}");
         return found.Count;
     }
 

@@ -35,10 +35,7 @@ internal sealed class KeysCommand : ClientCommand
         if (parsed.GetValue(count))
         {
             var counted = await client.RangeAsync(new RangeOperation(wanted, CountOnly: true, Revision: at), options, cancellationToken);
-            if (writer.IsJson)
-                ResultWriter.Json(new JsonObject { ["count"] = counted.Count, ["revision"] = counted.Revision.Value });
-            else
-                Console.Out.WriteLine(counted.Count);
+            writer.Write(new JsonObject { ["count"] = counted.Count, ["revision"] = counted.Revision.Value }, $"{counted.Count}");
             return ExitCode.Ok;
         }
 

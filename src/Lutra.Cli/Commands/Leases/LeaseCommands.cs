@@ -45,12 +45,8 @@ internal sealed class LeaseGrantCommand : ClientCommand
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
         var granted = await client.GrantLeaseAsync(parsed.GetRequiredValue(ttl), parsed.GetValue(id), cancellationToken);
-        if (writer.IsJson)
-            ResultWriter.Json(new JsonObject { ["lease"] = granted.Lease, ["ttl"] = granted.TtlSeconds });
-        else if (writer.IsTable)
-            Console.Out.WriteLine($"{granted.Lease} (for {granted.TtlSeconds} seconds)");
-        else
-            Console.Out.WriteLine(granted.Lease);
+        var line = writer.IsTable ? $"{granted.Lease} (for {granted.TtlSeconds} seconds)" : $"{granted.Lease}";
+        writer.Write(new JsonObject { ["lease"] = granted.Lease, ["ttl"] = granted.TtlSeconds }, line);
         return ExitCode.Ok;
     }
 }
@@ -74,10 +70,7 @@ internal sealed class LeaseKeepAliveCommand : ClientCommand
             while (true)
             {
                 var status = await client.KeepAliveAsync(parsed.GetRequiredValue(lease), cancellationToken);
-                if (writer.IsJson)
-                    ResultWriter.Json(LeaseGetCommand.Json(status, withKeys: false));
-                else
-                    Console.Out.WriteLine($"lease {status.Lease} has {status.TtlSeconds} seconds");
+                writer.Write(LeaseGetCommand.Json(status, withKeys: false), $"lease {status.Lease} has {status.TtlSeconds} seconds");
                 if (parsed.GetValue(once))
                     return ExitCode.Ok;
                 await Task.Delay(TimeSpan.FromSeconds(Math.Max(1, status.GrantedTtlSeconds / 3.0)), cancellationToken);
@@ -101,10 +94,7 @@ internal sealed class LeaseRevokeCommand : ClientCommand
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
         var revoked = await client.RevokeLeaseAsync(parsed.GetRequiredValue(lease), cancellationToken);
-        if (writer.IsJson)
-            ResultWriter.Json(new JsonObject { ["revision"] = revoked.Revision.Value });
-        else
-            Console.Out.WriteLine("OK");
+        writer.Write(new JsonObject { ["revision"] = revoked.Revision.Value }, "OK");
         return ExitCode.Ok;
     }
 }

@@ -32,10 +32,9 @@ internal sealed class LeasePruneCommand : ClientCommand
         var (revokes, unused) = (!confirmation.IsDryRun(parsed), 0);
         var leases = await client.LeasesAsync(cancellationToken);
         await TransferProgress.ShowAsync("prune", leases.Length, PruneAllAsync, leases.Length >= ProgressLinesFrom ? ErrorOutput.Hint : null);
-        if (writer.IsJson)
-            ResultWriter.Json(new JsonObject { ["leases"] = leases.Length, ["unused"] = unused });
-        else
-            Console.Out.WriteLine($"{(revokes ? "Revoked" : "Would revoke")} {unused} of {Plural.Of(leases.Length, "lease")}.");
+        writer.Write(
+            new JsonObject { ["leases"] = leases.Length, ["unused"] = unused },
+            $"{(revokes ? "Revoked" : "Would revoke")} {unused} of {Plural.Of(leases.Length, "lease")}.");
         return ExitCode.Ok;
 
         async Task<int> PruneAllAsync(Action<double> report)

@@ -37,10 +37,7 @@ internal sealed class LeaderCommand : ClientCommand
         protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
         {
             var leader = await MissingMajority.ExplainAsync(client, client.MoveLeaderAsync(parsed.GetValue(to), cancellationToken));
-            if (writer.IsJson)
-                ResultWriter.Json(new JsonObject { ["leader"] = leader });
-            else
-                Console.Out.WriteLine($"Node {leader} is the leader.");
+            writer.Write(new JsonObject { ["leader"] = leader }, $"Node {leader} is the leader.");
             return ExitCode.Ok;
         }
     }

@@ -21,10 +21,9 @@ internal static class MemberOutput
     /// <summary>Prints the result of a change, or all members if the output is JSON.</summary>
     public static void Write(ResultWriter writer, MemberChangeResult done, string said)
     {
-        if (writer.IsJson)
-            ResultWriter.Json(new JsonObject { ["member_id"] = done.Member, ["changed"] = done.Changed, ["members"] = Json(done.Members) });
-        else
-            Console.Out.WriteLine(done.Changed ? said : $"{said} No change was needed.");
+        writer.Write(
+            new JsonObject { ["member_id"] = done.Member, ["changed"] = done.Changed, ["members"] = Json(done.Members) },
+            done.Changed ? said : $"{said} No change was needed.");
     }
 
     private static string NameOf(ClusterMember member) => member.Label.Length > 0 ? member.Label : "?";

@@ -36,11 +36,9 @@ internal sealed class SnapshotSaveCommand : ClientCommand
                 throw new LutraException(LutraError.InvalidArgument, $"{target.Path} already exists. Specify another file, or use --force to replace it.");
             using var saved = await target.SaveAsync(written =>
                 TransferProgress.ShowAsync("save", 1, moved => ReceiveAsync(pieces, written, moved)));
-            if (writer.IsJson)
-                ResultWriter.Json(SnapshotFile.Json(target.Path, saved));
-            else
-                Console.Out.WriteLine(
-                    $"Saved {target.Path}: revision {saved.Header.Revision}, {Plural.Of(saved.KeyCount, "key")}, {Plural.Of(saved.LeaseCount, "lease")}, {SnapshotFile.Size(saved.LengthBytes)}.");
+            writer.Write(
+                SnapshotFile.Json(target.Path, saved),
+                $"Saved {target.Path}: revision {saved.Header.Revision}, {Plural.Of(saved.KeyCount, "key")}, {Plural.Of(saved.LeaseCount, "lease")}, {SnapshotFile.Size(saved.LengthBytes)}.");
             if (!writer.IsJson && options.Consistency == Consistency.Local)
                 Console.Out.WriteLine(SnapshotRecency.Describe(saved.LogTimeMillis, saved.Header.CreatedMillis));
             return ExitCode.Ok;

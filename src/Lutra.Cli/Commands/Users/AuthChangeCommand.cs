@@ -12,10 +12,7 @@ internal abstract class AuthChangeCommand(string name, string description) : Cli
         var change = ChangeOf(parsed);
         await CheckAsync(client, parsed, change, cancellationToken);
         var done = await client.Users.ChangeAsync(change, cancellationToken);
-        if (writer.IsJson)
-            ResultWriter.Json(new JsonObject { ["revision"] = done.Revision.Value });
-        else
-            Console.Out.WriteLine("OK");
+        writer.Write(new JsonObject { ["revision"] = done.Revision.Value }, "OK");
         return ExitCode.Ok;
     }
 
