@@ -44,6 +44,10 @@ internal sealed class TransferProgress
         }
     }
 
+    /// <summary>For blocking work that reports its progress from 0 to 1.</summary>
+    public static T Show<T>(string what, Func<Action<double>, T> work) =>
+        ShowAsync(what, 1, moved => Task.FromResult(work(moved))).GetAwaiter().GetResult();
+
     internal static Action<double> Tenths(string what, double total, Action<string> log)
     {
         var told = 0;

@@ -60,11 +60,11 @@ internal sealed class BackupSession : IDisposable
     public T Run<T>(string name, Func<BackupTools, T> work)
     {
         var loggedAt = Stopwatch.GetTimestamp();
-        return TransferProgress.ShowAsync(name, 1, moved => Task.FromResult(work(new BackupTools(destination, keyFile, Interrupted)
+        return TransferProgress.Show(name, moved => work(new BackupTools(destination, keyFile, Interrupted)
         {
             Progress = Console.IsErrorRedirected ? Log : moved,
             Warn = ErrorOutput.Note,
-        }))).GetAwaiter().GetResult();
+        }));
 
         void Log(double done)
         {

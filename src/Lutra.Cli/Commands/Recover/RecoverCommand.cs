@@ -96,8 +96,7 @@ internal sealed class RecoverCommand : OfflineCommand
 
     private static JsonObject MakeNode(Recovery recovery, RestoreOptions options, ResultWriter writer)
     {
-        var made = TransferProgress.ShowAsync("recover", 1, moved => Task.FromResult(FolderTools.Recover(recovery, options, moved)))
-            .GetAwaiter().GetResult();
+        var made = TransferProgress.Show("recover", moved => FolderTools.Recover(recovery, options, moved));
         if (!writer.IsJson)
         {
             Console.Out.WriteLine(

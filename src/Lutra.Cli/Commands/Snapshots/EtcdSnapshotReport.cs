@@ -13,10 +13,8 @@ internal static class EtcdSnapshotReport
     public static ExitCode Show(string path, IFile file, bool skipHashCheck, ResultWriter writer)
     {
         var skipOption = OptionTable.SkipHashCheck.Flag;
-        var contents = TransferProgress
-            .ShowAsync("check", 1, moved => Task.FromResult(EtcdSnapshotFile.Check(file, skipHashCheck, skipOption, moved)))
-            .GetAwaiter().GetResult();
-        var keys = TransferProgress.ShowAsync("count", 1, moved => Task.FromResult(EtcdKeyCount.Of(file, contents, moved))).GetAwaiter().GetResult();
+        var contents = TransferProgress.Show("check", moved => EtcdSnapshotFile.Check(file, skipHashCheck, skipOption, moved));
+        var keys = TransferProgress.Show("count", moved => EtcdKeyCount.Of(file, contents, moved));
         if (writer.IsJson)
         {
             ResultWriter.Json(new JsonObject

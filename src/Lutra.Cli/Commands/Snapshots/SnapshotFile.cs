@@ -42,7 +42,7 @@ internal sealed class SnapshotFile
     {
         using var replacement = OutputFile.Begin(Path);
         await write(replacement.File);
-        var read = await TransferProgress.ShowAsync("check", 1, moved => Task.FromResult(ReadWhole(replacement.File, moved)));
+        var read = TransferProgress.Show("check", moved => ReadWhole(replacement.File, moved));
         OutputFile.Commit(replacement, Path);
         return read;
     }

@@ -29,7 +29,7 @@ internal sealed class SnapshotInspectCommand : OfflineCommand
         using var opened = new SnapshotFile(source.Path).Open();
         if (EtcdSnapshotFile.Recognises(opened))
             return EtcdSnapshotReport.Show(path, opened, parsed.GetValue(skipHashCheck), writer);
-        using var read = TransferProgress.ShowAsync("check", 1, moved => Task.FromResult(SnapshotFile.ReadWhole(opened, moved))).GetAwaiter().GetResult();
+        using var read = TransferProgress.Show("check", moved => SnapshotFile.ReadWhole(opened, moved));
         if (writer.IsJson)
         {
             ResultWriter.Json(SnapshotFile.Json(path, read));

@@ -25,7 +25,7 @@ internal sealed class SnapshotRestoreCommand : OfflineCommand
         var (given, members) = node.Of(parsed);
         using var source = new SnapshotInput(parsed.GetRequiredValue(file));
         var options = given with { SkipHashCheck = parsed.GetValue(skipHashCheck) };
-        var restored = TransferProgress.ShowAsync("restore", 1, moved => Task.FromResult(FolderTools.Restore(source.Path, options, moved))).GetAwaiter().GetResult();
+        var restored = TransferProgress.Show("restore", moved => FolderTools.Restore(source.Path, options, moved));
         members?.Write(restored.Folder);
         if (writer.IsJson)
             ResultWriter.Json(NewNodeOptions.Json(restored));
