@@ -18,51 +18,39 @@ internal static class RoleCommand
         new RoleGetCommand(),
         new RoleListCommand(),
     };
+
+    public static Argument<string> RoleArgument() => new("role") { Description = "The name of the role" };
 }
 
 /// <summary>The key or range that a permission applies to.</summary>
-internal abstract class PermissionCommand : AuthChangeCommand
+internal abstract class PermissionCommand(string name, string description) : AuthChangeCommand(name, description)
 {
-    private readonly KeySelection keys = new(KeyForms.KeyArgument | KeyForms.Range, isRequired: true);
+    protected Argument<string> Role { get; } = RoleCommand.RoleArgument();
 
-    protected PermissionCommand(string name, string description, params Argument[] first)
-        : base(name, description)
-    {
-        foreach (var argument in first)
-            Add(argument);
-        keys.AddTo(this);
-    }
-
-    protected string? PrefixOf(ParseResult parsed) => keys.PrefixOf(parsed);
+    protected KeySelection Keys { get; } = new(KeyForms.KeyArgument | KeyForms.Range, isRequired: true);
 
     /// <summary>
     /// Returns the range of the arguments. Permissions have no empty start key, so a range over all keys starts at the first possible key.
     /// </summary>
     protected KeyRange RangeOf(ParseResult parsed)
     {
-        var range = keys.Of(parsed);
-        keys.RefuseEmpty(parsed);
+        var range = Keys.Of(parsed);
+        Keys.RefuseEmpty(parsed);
         return range is { From.IsEmpty: true, IsSingleKey: false } ? new KeyRange(Permission.Everything.From, range.End) : range;
     }
 }
 
 internal sealed class RoleGrantCommand : PermissionCommand
 {
-    private readonly Argument<string> role;
-    private readonly Argument<string> kind;
+    private readonly Argument<string> kind = new("kind") { Description = "read, write or readwrite" };
     private readonly BeyondFolderOption beyondFolder = new();
 
     public RoleGrantCommand()
-        : this(new Argument<string>("role") { Description = "The name of the role" }, new Argument<string>("kind") { Description = "read, write or readwrite" })
+        : base("grant-permission", "Allows a role to read or write keys")
     {
-    }
-
-    private RoleGrantCommand(Argument<string> role, Argument<string> kind)
-        : base("grant-permission", "Allows a role to read or write keys", role, kind)
-    {
-        this.role = role;
-        this.kind = kind;
-        kind.AcceptOnlyFromAmong("read", "write", "readwrite");
+        Add(Role);
+        Add(kind.AcceptOnlyFromAmong("read", "write", "readwrite"));
+        Keys.AddTo(this);
         Add(beyondFolder);
     }
 
@@ -70,7 +58,7 @@ internal sealed class RoleGrantCommand : PermissionCommand
     protected override async Task CheckAsync(
         ILutraClient client, ParseResult parsed, AuthChange change, CancellationToken cancellationToken)
     {
-        if (PrefixOf(parsed) is not { } prefix || KeyFolder.Of(prefix) == prefix || change is not GrantPermission(var name, var wanted))
+        if (Keys.PrefixOf(parsed) is not { } prefix || KeyFolder.Of(prefix) == prefix || change is not GrantPermission(var name, var wanted))
             return;
         var granted = (await client.Users.RoleAsync(name, cancellationToken)).Permissions;
         if (!granted.Any(each => each.Range == wanted.Range && (each.Kind == wanted.Kind || each.Kind == PermissionKind.ReadWrite)))
@@ -80,28 +68,25 @@ internal sealed class RoleGrantCommand : PermissionCommand
     protected override AuthChange ChangeOf(ParseResult parsed)
     {
         var allowed = parsed.GetRequiredValue(kind) switch { "read" => PermissionKind.Read, "write" => PermissionKind.Write, _ => PermissionKind.ReadWrite };
-        return new GrantPermission(parsed.GetRequiredValue(role), new Permission(allowed, RangeOf(parsed)));
+        return new GrantPermission(parsed.GetRequiredValue(Role), new Permission(allowed, RangeOf(parsed)));
     }
 }
 
 internal sealed class RoleRevokeCommand : PermissionCommand
 {
-    private readonly Argument<string> role;
-
     public RoleRevokeCommand()
-        : this(new Argument<string>("role") { Description = "The name of the role" })
+        : base("revoke-permission", "Revokes a permission. The keys must be the same as when it was granted")
     {
+        Add(Role);
+        Keys.AddTo(this);
     }
 
-    private RoleRevokeCommand(Argument<string> role)
-        : base("revoke-permission", "Revokes a permission. The keys must be the same as when it was granted", role) => this.role = role;
-
-    protected override AuthChange ChangeOf(ParseResult parsed) => new RevokePermission(parsed.GetRequiredValue(role), RangeOf(parsed));
+    protected override AuthChange ChangeOf(ParseResult parsed) => new RevokePermission(parsed.GetRequiredValue(Role), RangeOf(parsed));
 }
 
 internal sealed class RoleGetCommand : ClientCommand
 {
-    private readonly Argument<string> role = new("role") { Description = "The name of the role" };
+    private readonly Argument<string> role = RoleCommand.RoleArgument();
 
     public RoleGetCommand()
         : base("get", "Shows the permissions of a role") => Add(role);
