@@ -34,7 +34,6 @@ internal sealed class BenchRun(BenchPlan plan, IReadOnlyList<GrpcChannel> channe
     private async Task<TimeSpan> ForAsync(string what, TimeSpan length, BenchWorkload workload, Action<string, long, long> progress, CancellationToken cancellationToken)
     {
         var started = Stopwatch.GetTimestamp();
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var working = Task.WhenAll(workers.Select(worker => Task.Run(() => WorkAsync(worker, started, length, workload, cancellationToken), cancellationToken)));
         while (!working.IsCompleted)
         {

@@ -9,7 +9,7 @@ internal sealed class PutLoad(BenchPlan plan) : BenchWorkload(plan)
     public override ValueTask StepAsync(BenchWorker worker, CancellationToken cancellationToken) => PutAsync(worker, AnyKey(worker), cancellationToken);
 }
 
-internal sealed class RangeLoad(BenchPlan plan) : BenchWorkload(plan)
+internal class RangeLoad(BenchPlan plan) : BenchWorkload(plan)
 {
     public override Task PrepareAsync(IReadOnlyList<BenchWorker> workers, Action<long, long> progress, CancellationToken cancellationToken) =>
         FillAsync(workers, progress, cancellationToken);
@@ -19,12 +19,9 @@ internal sealed class RangeLoad(BenchPlan plan) : BenchWorkload(plan)
 }
 
 /// <summary>Reads 500 consecutive keys from a random position.</summary>
-internal sealed class ListLoad(BenchPlan plan) : BenchWorkload(plan)
+internal sealed class ListLoad(BenchPlan plan) : RangeLoad(plan)
 {
     private const int PageKeys = 500;
-
-    public override Task PrepareAsync(IReadOnlyList<BenchWorker> workers, Action<long, long> progress, CancellationToken cancellationToken) =>
-        FillAsync(workers, progress, cancellationToken);
 
     public override async ValueTask StepAsync(BenchWorker worker, CancellationToken cancellationToken) => await worker.Channel.CallAsync(
         RangeMethod, new RangeRequest { Key = Key(worker.Random.Next(Math.Max(1, Plan.Keys - PageKeys))), RangeEnd = ByteString.CopyFromUtf8("bench0"), Limit = PageKeys },
@@ -32,17 +29,14 @@ internal sealed class ListLoad(BenchPlan plan) : BenchWorkload(plan)
 }
 
 /// <summary>Four reads for each put, over the same keys.</summary>
-internal sealed class MixedLoad(BenchPlan plan) : BenchWorkload(plan)
+internal sealed class MixedLoad(BenchPlan plan) : RangeLoad(plan)
 {
-    public override Task PrepareAsync(IReadOnlyList<BenchWorker> workers, Action<long, long> progress, CancellationToken cancellationToken) =>
-        FillAsync(workers, progress, cancellationToken);
-
     public override async ValueTask StepAsync(BenchWorker worker, CancellationToken cancellationToken)
     {
         if (worker.Random.Next(5) == 0)
             await PutAsync(worker, AnyKey(worker), cancellationToken);
         else
-            await worker.Channel.CallAsync(RangeMethod, new RangeRequest { Key = AnyKey(worker) }, RangeResponse.Parser, cancellationToken);
+            await base.StepAsync(worker, cancellationToken);
     }
 }
 
