@@ -14,12 +14,7 @@ internal sealed record Completion(int Start, IReadOnlyList<string> Words)
         {
             var common = Words.Count == 0 ? "" : Words[0];
             foreach (var word in Words)
-            {
-                var same = 0;
-                while (same < common.Length && same < word.Length && common[same] == word[same])
-                    same++;
-                common = common[..same];
-            }
+                common = common[..common.AsSpan().CommonPrefixLength(word)];
 
             // Do not split a surrogate pair.
             return common.Length > 0 && char.IsHighSurrogate(common[^1]) ? common[..^1] : common;
