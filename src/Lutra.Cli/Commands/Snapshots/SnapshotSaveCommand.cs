@@ -38,7 +38,8 @@ internal sealed class SnapshotSaveCommand : ClientCommand
                 TransferProgress.ShowAsync("save", 1, moved => ReceiveAsync(pieces, written, moved)));
             writer.Write(
                 SnapshotFile.Json(target.Path, saved),
-                $"Saved {target.Path}: revision {saved.Header.Revision}, {Plural.Of(saved.KeyCount, "key")}, {Plural.Of(saved.LeaseCount, "lease")}, {SnapshotFile.Size(saved.LengthBytes)}.");
+                $"Saved {target.Path}: revision {saved.Header.Revision}, {Plural.Of(saved.KeyCount, "key")}, "
+                + $"{Plural.Of(saved.LeaseCount, "lease")}, {SnapshotFile.Size(saved.LengthBytes)}.");
             if (!writer.IsJson && options.Consistency == Consistency.Local)
                 Console.Out.WriteLine(SnapshotRecency.Describe(saved.LogTimeMillis, saved.Header.CreatedMillis));
             return ExitCode.Ok;

@@ -58,7 +58,8 @@ internal sealed class RoleGrantCommand : PermissionCommand
     protected override async Task CheckAsync(
         ILutraClient client, ParseResult parsed, AuthChange change, CancellationToken cancellationToken)
     {
-        if (Keys.PrefixOf(parsed) is not { } prefix || KeyFolder.Of(prefix) == prefix || change is not GrantPermission(var name, var wanted))
+        if (Keys.PrefixOf(parsed) is not { } prefix || KeyFolder.Of(prefix) == prefix
+            || change is not GrantPermission(var name, var wanted))
             return;
         var granted = (await client.Users.RoleAsync(name, cancellationToken)).Permissions;
         if (!granted.Any(each => each.Range == wanted.Range && (each.Kind == wanted.Kind || each.Kind == PermissionKind.ReadWrite)))
