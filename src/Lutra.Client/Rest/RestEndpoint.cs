@@ -107,20 +107,15 @@ internal sealed class RestEndpoint(HttpClient http, Uri endpoint) : ILutraClient
         return Parse(Succeeded(answer, isWrite), LutraJson.Lenient.TransactionReply, ReplyReader.ToResult, isWrite);
     }
 
-    public async ValueTask<CompactResult> CompactAsync(Revision revision, CancellationToken cancellationToken = default)
-    {
-        using var content = Json(new CompactBody { Revision = revision.Value }, LutraJson.Lenient.CompactBody);
-        var answer = await WriteAsync(HttpMethod.Post, "/compact", content, default, cancellationToken).ConfigureAwait(false);
-        return Parse(answer, LutraJson.Lenient.CompactReply, static reply => new CompactResult(new Revision(reply.Revision)), isWrite: true);
-    }
+    public ValueTask<CompactResult> CompactAsync(Revision revision, CancellationToken cancellationToken = default) => ChangeAsync(
+        HttpMethod.Post, "/compact", Json(new CompactBody { Revision = revision.Value }, LutraJson.Lenient.CompactBody),
+        LutraJson.Lenient.CompactReply, static reply => new CompactResult(new Revision(reply.Revision)), cancellationToken);
 
-    public async ValueTask<GrantLeaseResult> GrantLeaseAsync(long ttlSeconds, long lease = 0, CancellationToken cancellationToken = default)
-    {
-        using var content = Json(new GrantBody { Ttl = ttlSeconds, Id = lease }, LutraJson.Lenient.GrantBody);
-        var answer = await WriteAsync(HttpMethod.Post, "/leases", content, default, cancellationToken).ConfigureAwait(false);
-        return Parse(
-            answer, LutraJson.Lenient.GrantReply, static reply => new GrantLeaseResult(new Revision(reply.Revision), reply.Lease, reply.Ttl), isWrite: true);
-    }
+    public ValueTask<GrantLeaseResult> GrantLeaseAsync(long ttlSeconds, long lease = 0, CancellationToken cancellationToken = default) =>
+        ChangeAsync(
+            HttpMethod.Post, "/leases", Json(new GrantBody { Ttl = ttlSeconds, Id = lease }, LutraJson.Lenient.GrantBody),
+            LutraJson.Lenient.GrantReply, static reply => new GrantLeaseResult(new Revision(reply.Revision), reply.Lease, reply.Ttl),
+            cancellationToken);
 
     public async ValueTask<LeaseStatus> KeepAliveAsync(long lease, CancellationToken cancellationToken = default)
     {
@@ -129,25 +124,15 @@ internal sealed class RestEndpoint(HttpClient http, Uri endpoint) : ILutraClient
         return Parse(Succeeded(answer, isWrite: false), LutraJson.Lenient.LeaseReply, ReplyReader.ToLease, isWrite: false);
     }
 
-    public async ValueTask<RevokeLeaseResult> RevokeLeaseAsync(long lease, CancellationToken cancellationToken = default)
-    {
-        using var nothing = new ByteArrayContent([]);
-        var answer = await WriteAsync(HttpMethod.Delete, LeaseTarget(lease), nothing, default, cancellationToken).ConfigureAwait(false);
-        return Parse(answer, LutraJson.Lenient.RevokeReply, static reply => new RevokeLeaseResult(new Revision(reply.Revision)), isWrite: true);
-    }
+    public ValueTask<RevokeLeaseResult> RevokeLeaseAsync(long lease, CancellationToken cancellationToken = default) => ChangeAsync(
+        HttpMethod.Delete, LeaseTarget(lease), body: null,
+        LutraJson.Lenient.RevokeReply, static reply => new RevokeLeaseResult(new Revision(reply.Revision)), cancellationToken);
 
-    public async ValueTask<LeaseStatus> LeaseAsync(long lease, bool withKeys = false, CancellationToken cancellationToken = default)
-    {
-        var answer = await SendAsync(HttpMethod.Get, LeaseTarget(lease) + (withKeys ? "?keys=true" : ""), null, null, isWrite: false, cancellationToken).ConfigureAwait(false);
-        return Parse(Succeeded(answer, isWrite: false), LutraJson.Lenient.LeaseReply, ReplyReader.ToLease, isWrite: false);
-    }
+    public ValueTask<LeaseStatus> LeaseAsync(long lease, bool withKeys = false, CancellationToken cancellationToken = default) =>
+        AskAsync(LeaseTarget(lease) + (withKeys ? "?keys=true" : ""), LutraJson.Lenient.LeaseReply, ReplyReader.ToLease, cancellationToken);
 
-    public async ValueTask<ImmutableArray<long>> LeasesAsync(CancellationToken cancellationToken = default)
-    {
-        var answer = await SendAsync(HttpMethod.Get, "/leases", null, null, isWrite: false, cancellationToken).ConfigureAwait(false);
-        return Parse(
-            Succeeded(answer, isWrite: false), LutraJson.Lenient.LeasesReply, static reply => reply.Leases.ToImmutableArray(), isWrite: false);
-    }
+    public ValueTask<ImmutableArray<long>> LeasesAsync(CancellationToken cancellationToken = default) =>
+        AskAsync("/leases", LutraJson.Lenient.LeasesReply, static reply => reply.Leases.ToImmutableArray(), cancellationToken);
 
     public IAsyncEnumerable<WatchBatch> WatchAsync(WatchOperation watch, CancellationToken cancellationToken = default) =>
         new RestWatch(http, baseAddress, name).FollowAsync(watch, cancellationToken);
@@ -155,17 +140,11 @@ internal sealed class RestEndpoint(HttpClient http, Uri endpoint) : ILutraClient
     public IAsyncEnumerable<ReadOnlyMemory<byte>> SnapshotAsync(ReadOptions options = default, CancellationToken cancellationToken = default) =>
         new RestSnapshot(http, baseAddress, name, StatusAsync, TimeProvider.System).StreamAsync(options, cancellationToken);
 
-    public async ValueTask<NodeStatus> StatusAsync(CancellationToken cancellationToken = default)
-    {
-        var answer = await SendAsync(HttpMethod.Get, "/status", null, null, isWrite: false, cancellationToken, isLocal: true).ConfigureAwait(false);
-        return Parse(Succeeded(answer, isWrite: false), LutraJson.Lenient.StatusReply, ReplyReader.ToStatus, isWrite: false);
-    }
+    public ValueTask<NodeStatus> StatusAsync(CancellationToken cancellationToken = default) =>
+        AskAsync("/status", LutraJson.Lenient.StatusReply, ReplyReader.ToStatus, cancellationToken, isLocal: true);
 
-    public async ValueTask<MemberList> MembersAsync(CancellationToken cancellationToken = default)
-    {
-        var answer = await SendAsync(HttpMethod.Get, "/members", null, null, isWrite: false, cancellationToken, isLocal: true).ConfigureAwait(false);
-        return Parse(Succeeded(answer, isWrite: false), LutraJson.Lenient.MembersReply, ReplyReader.ToMembers, isWrite: false);
-    }
+    public ValueTask<MemberList> MembersAsync(CancellationToken cancellationToken = default) =>
+        AskAsync("/members", LutraJson.Lenient.MembersReply, ReplyReader.ToMembers, cancellationToken, isLocal: true);
 
     public async ValueTask<MemberChangeResult> ChangeMembersAsync(MemberChange change, CancellationToken cancellationToken = default)
     {
@@ -175,12 +154,9 @@ internal sealed class RestEndpoint(HttpClient http, Uri endpoint) : ILutraClient
         return Parse(answer, LutraJson.Lenient.MemberChangeReply, ReplyReader.ToMemberChange, isWrite: true);
     }
 
-    public async ValueTask<string> MoveLeaderAsync(string? to = null, CancellationToken cancellationToken = default)
-    {
-        using var content = Json(new MoveLeaderBody { To = to }, LutraJson.Lenient.MoveLeaderBody);
-        var answer = await WriteAsync(HttpMethod.Post, "/leader", content, default, cancellationToken).ConfigureAwait(false);
-        return Parse(answer, LutraJson.Lenient.LeaderChangeReply, static reply => reply.LeaderId, isWrite: true);
-    }
+    public ValueTask<string> MoveLeaderAsync(string? to = null, CancellationToken cancellationToken = default) => ChangeAsync(
+        HttpMethod.Post, "/leader", Json(new MoveLeaderBody { To = to }, LutraJson.Lenient.MoveLeaderBody),
+        LutraJson.Lenient.LeaderChangeReply, static reply => reply.LeaderId, cancellationToken);
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 

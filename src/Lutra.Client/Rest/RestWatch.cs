@@ -1,4 +1,3 @@
-using System.Buffers.Text;
 using System.Globalization;
 using System.IO.Pipelines;
 using System.Net;
@@ -50,13 +49,7 @@ internal sealed class RestWatch(HttpClient http, string baseAddress, string name
     {
         var target = new StringBuilder("/watch");
         var parameters = new Parameters(target);
-        var (from, end) = watch.Range;
-        if (end is null)
-            parameters.Add("key_base64", Base64Url.EncodeToString(from.Span));
-        else if (!from.IsEmpty)
-            parameters.Add("from_base64", Base64Url.EncodeToString(from.Span));
-        if (end is { IsEmpty: false } to)
-            parameters.Add("to_base64", Base64Url.EncodeToString(to.Span));
+        parameters.AddRange(watch.Range);
         parameters.AddNonZero("revision", watch.From.Value);
         parameters.AddTrue("previous", watch.ReturnPrevious);
         if (watch.NoPuts)
