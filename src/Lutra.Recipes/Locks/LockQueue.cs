@@ -86,6 +86,24 @@ internal sealed class LockQueue(ILutraClient client, string name)
         }
     }
 
+    /// <summary>Waits for a change, or until the changes were compacted. In both cases the caller must read again.</summary>
+    public async ValueTask WaitForChangeAsync(WatchOperation watch, Func<WatchEvent, bool> isAwaited, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await foreach (var batch in client.WatchAsync(watch, cancellationToken).ConfigureAwait(false))
+            {
+                watch.Attempts?.Succeeded();
+                if (batch.Events.Any(isAwaited))
+                    return;
+            }
+        }
+        catch (LutraException compacted) when (compacted.Error == LutraError.Compacted)
+        {
+            // The change may have been among them.
+        }
+    }
+
     // etcd 3.7 omits leases along with the values, and then an entry cannot be told from other data.
     private bool LackLeases(ImmutableArray<KeyValue> keys) =>
         keys.All(static key => key.Lease == 0) && keys.Any(key => MayBeEntry(key.Key.Span));

@@ -18,17 +18,10 @@ public sealed class LutraElections
     /// <inheritdoc cref="LutraLocks.AcquireAsync" path="/exception"/>
     public async ValueTask<Leadership> CampaignAsync(string name, string value, HoldOptions? options = null, CancellationToken cancellationToken = default)
     {
-        var entry = await QueueEntry.TakeAsync(client, name, Encoding.UTF8.GetBytes(value), options, cancellationToken).ConfigureAwait(false);
-        try
-        {
-            await entry.TryHoldAsync(timedOut: CancellationToken.None, cancellationToken).ConfigureAwait(false);
-            return new Leadership(client, entry);
-        }
-        catch
-        {
-            await entry.DisposeAsync().ConfigureAwait(false);
-            throw;
-        }
+        var entry = await QueueEntry.TryAcquireAsync(
+            client, name, Encoding.UTF8.GetBytes(value), options, timedOut: CancellationToken.None, cancellationToken)
+            .ConfigureAwait(false);
+        return new Leadership(client, entry!);
     }
 
     /// <summary>
@@ -54,23 +47,9 @@ public sealed class LutraElections
             if (isFirstLook || leader?.ModRevision != last?.ModRevision)
                 yield return last = leader;
             isFirstLook = false;
-            await ChangedAsync(queue, seenAt, cancellationToken).ConfigureAwait(false);
-        }
-    }
-
-    private async ValueTask ChangedAsync(LockQueue queue, Revision seenAt, CancellationToken cancellationToken)
-    {
-        try
-        {
-            await foreach (var batch in client.WatchAsync(new WatchOperation(queue.Range, seenAt.Next), cancellationToken).ConfigureAwait(false))
-            {
-                if (batch.Events.Any(change => queue.MayBeEntry(change.Current.Key.Span)))
-                    return;
-            }
-        }
-        catch (LutraException compacted) when (compacted.Error == LutraError.Compacted)
-        {
-            // The changes since the last read were compacted: read again.
+            var watch = new WatchOperation(queue.Range, seenAt.Next);
+            await queue.WaitForChangeAsync(watch, change => queue.MayBeEntry(change.Current.Key.Span), cancellationToken)
+                .ConfigureAwait(false);
         }
     }
 }

@@ -48,17 +48,7 @@ public sealed class LutraLocks
             && await new LockQueue(client, name).FirstAsync(keysOnly: true, cancellationToken).ConfigureAwait(false) is (not null, _))
             return null;
         using var timer = new CancellationTokenSource(timeout, options?.Time ?? TimeProvider.System);
-        var entry = await QueueEntry.TakeAsync(client, name, default, options, cancellationToken).ConfigureAwait(false);
-        var isOurs = false;
-        try
-        {
-            isOurs = await entry.TryHoldAsync(timer.Token, cancellationToken).ConfigureAwait(false);
-            return isOurs ? new HeldLock(entry) : null;
-        }
-        finally
-        {
-            if (!isOurs)
-                await entry.DisposeAsync().ConfigureAwait(false);
-        }
+        var entry = await QueueEntry.TryAcquireAsync(client, name, default, options, timer.Token, cancellationToken).ConfigureAwait(false);
+        return entry is null ? null : new HeldLock(entry);
     }
 }

@@ -57,6 +57,25 @@ internal sealed class QueueEntry : IAsyncDisposable
         }
     }
 
+    /// <summary>Joins the queue and waits to be the first. Returns null, and leaves the queue, if the time runs out.</summary>
+    public static async ValueTask<QueueEntry?> TryAcquireAsync(
+        ILutraClient client, string name, ReadOnlyMemory<byte> value, HoldOptions? options, CancellationToken timedOut,
+        CancellationToken cancellationToken)
+    {
+        var entry = await TakeAsync(client, name, value, options, cancellationToken).ConfigureAwait(false);
+        var isOurs = false;
+        try
+        {
+            isOurs = await entry.TryHoldAsync(timedOut, cancellationToken).ConfigureAwait(false);
+            return isOurs ? entry : null;
+        }
+        finally
+        {
+            if (!isOurs)
+                await entry.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
     /// <summary>An entry whose key the caller has written.</summary>
     /// <param name="removal">Takes it out of the queue when its time has run out.</param>
     public static QueueEntry Adopt(ILutraClient client, HeldLease lease, LockQueue queue, Revision createdAt, Operation removal) =>
@@ -103,7 +122,8 @@ internal sealed class QueueEntry : IAsyncDisposable
             {
                 if (timedOut.IsCancellationRequested)
                     return false;
-                await GoneAsync(before.Key, before.SeenAt, waiting.Token).ConfigureAwait(false);
+                var deletions = new WatchOperation(KeyRange.Single(before.Key), before.SeenAt.Next, NoPuts: true) { Attempts = Attempts };
+                await queue.WaitForChangeAsync(deletions, static _ => true, waiting.Token).ConfigureAwait(false);
             }
 
             return true;
@@ -197,23 +217,5 @@ internal sealed class QueueEntry : IAsyncDisposable
         }
 
         return null;
-    }
-
-    private async ValueTask GoneAsync(ReadOnlyMemory<byte> key, Revision seenAt, CancellationToken cancellationToken)
-    {
-        try
-        {
-            var watch = new WatchOperation(KeyRange.Single(key), seenAt.Next, NoPuts: true) { Attempts = Attempts };
-            await foreach (var batch in client.WatchAsync(watch, cancellationToken).ConfigureAwait(false))
-            {
-                Attempts?.Succeeded();
-                if (!batch.Events.IsEmpty)
-                    return;
-            }
-        }
-        catch (LutraException compacted) when (compacted.Error == LutraError.Compacted)
-        {
-            // The deletion was compacted: read again.
-        }
     }
 }
