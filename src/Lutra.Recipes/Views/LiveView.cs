@@ -2,6 +2,7 @@ using System.Collections;
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
+using Lutra.Abstractions.Threading;
 using Lutra.Recipes.Views;
 
 namespace Lutra;
@@ -14,6 +15,9 @@ namespace Lutra;
 [SuppressMessage("Naming", "CA1710", Justification = "It is a view first, and a dictionary second.")]
 public sealed class LiveView<T> : IReadOnlyDictionary<string, T>, IAsyncDisposable
 {
+    // One handler must not keep the changes from the view and its other readers.
+    private static readonly Boundary Handlers = new(failed: static _ => { });
+
     private readonly int prefixBytes;
     private readonly Func<KeyValue, T> parse;
     private readonly RangeFollower follower;
@@ -99,7 +103,7 @@ public sealed class LiveView<T> : IReadOnlyDictionary<string, T>, IAsyncDisposab
         (errors, values) = (invalid.ToImmutable(), next.ToImmutable());
         var handlers = Changed?.GetInvocationList() ?? [];
         foreach (var change in changes)
-            Array.ForEach(handlers, handler => Raise((Action<ViewChange<T>>)handler, change));
+            Array.ForEach(handlers, handler => Handlers.Run(() => ((Action<ViewChange<T>>)handler)(change)));
     }
 
     private bool TryParse(
@@ -114,18 +118,6 @@ public sealed class LiveView<T> : IReadOnlyDictionary<string, T>, IAsyncDisposab
         {
             (invalid[key], value) = (failure, default);
             return false;
-        }
-    }
-
-    private static void Raise(Action<ViewChange<T>> handler, ViewChange<T> change)
-    {
-        try
-        {
-            handler(change);
-        }
-        catch (Exception)
-        {
-            // One handler must not keep the changes from the view and its other readers.
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Lutra.Abstractions.Threading;
 using Lutra.Recipes.StateMachines.Json;
 using Lutra.Recipes.StateMachines.Log;
 
@@ -9,6 +10,9 @@ namespace Lutra.Recipes.StateMachines.Copy;
 internal sealed class CopyStatus(string prefix, StateMachineOptions options)
 {
     private const int NotesMax = 100;
+
+    // A handler must not stop the copy.
+    private static readonly Boundary Handlers = new(failed: static _ => { });
 
     private readonly ConcurrentDictionary<string, bool> noted = [];
     private readonly HashSet<Waiter> waiters = [];
@@ -36,8 +40,6 @@ internal sealed class CopyStatus(string prefix, StateMachineOptions options)
 
     /// <summary>The latest problem that did not stop the copy, and when it occurred.</summary>
     public TimedWarning? Warning { get; private set; }
-
-    public bool HasHandler => options.OnProblem is not null;
 
     /// <summary>The <see cref="Environment.TickCount64"/> at which the running <c>Apply</c> began; 0 between commands.</summary>
     public long ApplyBegan
@@ -150,17 +152,8 @@ internal sealed class CopyStatus(string prefix, StateMachineOptions options)
         return null;
     }
 
-    private static void Report(Action<StateMachineException>? handler, StateMachineException problem)
-    {
-        try
-        {
-            handler?.Invoke(problem);
-        }
-        catch (Exception)
-        {
-            // A handler must not stop the copy.
-        }
-    }
+    private static void Report(Action<StateMachineException>? handler, StateMachineException problem) =>
+        Handlers.Run(() => handler?.Invoke(problem));
 
     private sealed class Waiter(Func<Progress, bool> holds)
         : TaskCompletionSource<Progress>(TaskCreationOptions.RunContinuationsAsynchronously)

@@ -316,7 +316,7 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
             + "look for clocks, random numbers, the order of a HashSet or Dictionary, and changed code without a new version. "
             + "Look also for reads that change the state, in ReadAsync or through a result. "
             + $"The last revision before that snapshot is {head.Value - 1}.");
-        if (!status.HasHandler)
+        if (options.OnProblem is null)
         {
             status.Fail(cause);
             return false;
