@@ -37,13 +37,7 @@ public static class UpdateExtensions
     /// <inheritdoc cref="UpdateAsync(ILutraClient, string, Func{string, string}, CancellationToken)"/>
     public static ValueTask<T?> UpdateJsonAsync<T>(
         this ILutraClient client, string key, Func<T?, T?> update, JsonTypeInfo<T> type, CancellationToken cancellationToken = default)
-        where T : class
-    {
-        UnknownMembers? unknown = null;
-        return RunAsync<T>(
-            client, KeyOf(key), found => new(update(LosslessJson.Read(found, type, out unknown))),
-            (_, value) => LosslessJson.Update(unknown, value, type), cancellationToken);
-    }
+        where T : class => RunJsonAsync<T>(client, key, old => new(update(old)), type, cancellationToken);
 
     /// <inheritdoc cref="UpdateAsync(ILutraClient, string, Func{string, string}, CancellationToken)"/>
     [OverloadResolutionPriority(-1)]
@@ -69,13 +63,7 @@ public static class UpdateExtensions
     public static ValueTask<T?> UpdateJsonAsync<T>(
         this ILutraClient client, string key, Func<T?, Task<T?>> update, JsonTypeInfo<T> type,
         CancellationToken cancellationToken = default)
-        where T : class
-    {
-        UnknownMembers? unknown = null;
-        return RunAsync<T>(
-            client, KeyOf(key), found => new(update(LosslessJson.Read(found, type, out unknown))),
-            (_, value) => LosslessJson.Update(unknown, value, type), cancellationToken);
-    }
+        where T : class => RunJsonAsync<T>(client, key, old => new(update(old)), type, cancellationToken);
 
     /// <inheritdoc cref="UpdateAsync(ILutraClient, string, Func{string, string}, CancellationToken)"/>
     [OverloadResolutionPriority(-1)]
@@ -88,6 +76,16 @@ public static class UpdateExtensions
         ILutraClient client, string key, Func<string?, string?> update, TimeSpan? timeToLive, CancellationToken cancellationToken) =>
         SingleUpdates.Of(client).RunAsync<string>(
             KeyOf(key), found => new(update(TextOf(found))), EncodeText, timeToLive, cancellationToken);
+
+    private static ValueTask<T?> RunJsonAsync<T>(
+        ILutraClient client, string key, Func<T?, ValueTask<T?>> update, JsonTypeInfo<T> type, CancellationToken cancellationToken)
+        where T : class
+    {
+        UnknownMembers? unknown = null;
+        return RunAsync<T>(
+            client, KeyOf(key), found => update(LosslessJson.Read(found, type, out unknown)),
+            (_, value) => LosslessJson.Update(unknown, value, type), cancellationToken);
+    }
 
     private static byte[] KeyOf(string key) => Encoding.UTF8.GetBytes(key);
 
