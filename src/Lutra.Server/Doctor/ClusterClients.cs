@@ -10,7 +10,7 @@ internal static class ClusterClients
     private const int KindsMax = 5;
 
     /// <summary>The costliest <see cref="Fleets"/>, including those of one host.</summary>
-    public static IEnumerable<(long Cost, string Text)> Top(IEnumerable<MemberReport> reports) => Costliest(Fleets.Of(UsesOf(reports)));
+    public static IEnumerable<string> Top(IEnumerable<MemberReport> reports) => Costliest(Fleets.Of(UsesOf(reports)));
 
     /// <param name="onlyUser">Null for root, who sees all.</param>
     public static ClientsReply ReplyOf(ClusterView cluster, string? onlyUser)
@@ -21,16 +21,16 @@ internal static class ClusterClients
             [.. uses.GroupBy(use => (use.Host, use.User)).Select(client => Join([.. client])).OrderByDescending(client => client.Cost)],
             [.. started.Select(member => GapOf(member)).OfType<string>()],
             Restricted: onlyUser is not null,
-            [.. Costliest(Fleets.Of(uses).Where(fleet => Fleets.HostsOf(fleet) > 1)).Select(fleet => $"{fleet.Text}.")]);
+            [.. Costliest(Fleets.Of(uses).Where(fleet => Fleets.HostsOf(fleet) > 1)).Select(text => $"{text}.")]);
     }
 
     private static IEnumerable<ClientUse> UsesOf(IEnumerable<MemberReport> reports) =>
         reports.SelectMany(node => node.ClientUses ?? [], (node, use) => use with { Node = node.Name });
 
-    private static IEnumerable<(long Cost, string Text)> Costliest(IEnumerable<ClientUse[]> fleets) => fleets
+    private static IEnumerable<string> Costliest(IEnumerable<ClientUse[]> fleets) => fleets
         .Select(fleet => (Uses: fleet, Cost: fleet.Sum(use => use.Cost)))
         .Where(fleet => fleet.Cost >= HeaviestClients.WeightMin).OrderByDescending(fleet => fleet.Cost).Take(HeaviestClients.ShownMax)
-        .Select(fleet => (fleet.Cost, Describe(fleet.Uses)));
+        .Select(fleet => Describe(fleet.Uses));
 
     private static string Describe(ClientUse[] fleet) => Fleets.DescribeHosts(fleet) is { } hosts
         ? Describe(Join([.. fleet.Select(Fleets.WithoutOrdinal)]), hosts)
@@ -46,7 +46,7 @@ internal static class ClusterClients
         + (client.Events > 0 ? $", {Figures.Count(client.Events, "event")}" : "")
         + (client.Scanned > 0 ? $", {Figures.Count(client.Scanned, "old change")} scanned" : "")
         + (client.Leases > 0 ? $", {Figures.Count(client.Leases, "lease")}" : "")
-        + $", on {(client.Nodes.Length == 1 ? "node" : "nodes")} {string.Join(", ", client.Nodes)}";
+        + $", on {ClusterView.Nodes(client.Nodes)}";
 
     private static ClusterClient Join(ClientUse[] uses)
     {

@@ -1,6 +1,4 @@
-using System.Text.Json;
 using Lutra.Node.Model.Reports;
-using Lutra.Protocol.Http;
 using Lutra.Protocol.Operators;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Doctor.Checks;
@@ -71,7 +69,7 @@ internal sealed class ClusterReports : IAsyncDisposable
             Findings = [.. findings],
             Members = [.. cluster.Members.Select(MemberReply.Of)],
         };
-        Send(call, JsonSerializer.SerializeToUtf8Bytes(reply, DoctorJson.Format.ClusterReply));
+        call.Reply(reply, DoctorJson.Format.ClusterReply);
     }
 
     private async Task SendFindingsAsync(RestCall call)
@@ -111,11 +109,4 @@ internal sealed class ClusterReports : IAsyncDisposable
         [.. (node.Lifecycle.Running?.QuotaUses ?? []).Where(use => node.Auth.CheckRead(call.Node.Caller, use.Quota.Range) is null)];
 
     private static bool IsRoot(RestCall call) => !call.Node.IsRestricted;
-
-    private static void Send(RestCall call, byte[] json)
-    {
-        call.Http.Response.ContentType = MediaTypes.Json;
-        call.Http.Response.ContentLength = json.Length;
-        System.Buffers.BuffersExtensions.Write(call.Http.Response.BodyWriter, json);
-    }
 }

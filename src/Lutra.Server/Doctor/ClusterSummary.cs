@@ -82,10 +82,7 @@ internal sealed record ClusterSummary(string Headline, string Detail, IReadOnlyL
     }
 
     private static IEnumerable<ClusterFact> TopClients(IReadOnlyList<MemberReport> reports) => ClusterClients.Top(reports)
-        .Where(one => one.Cost >= HeaviestClients.WeightMin)
-        .OrderByDescending(one => one.Cost)
-        .Take(HeaviestClients.ShownMax)
-        .Select((one, rank) => new ClusterFact($"Top client {rank + 1}", $"{one.Text}."));
+        .Select((text, rank) => new ClusterFact($"Top client {rank + 1}", $"{text}."));
 
     private static string Store(MemberReport node)
     {

@@ -30,8 +30,8 @@ public sealed class FleetTests
 
         Assert.Collection(
             ClusterClients.Top([Report()]),
-            fleet => Assert.StartsWith($"Range of prefix 'cfg/' from {expected} requests", fleet.Text, StringComparison.Ordinal),
-            other => Assert.StartsWith("Put of prefix 'cfg/' from bystander:1", other.Text, StringComparison.Ordinal));
+            fleet => Assert.StartsWith($"Range of prefix 'cfg/' from {expected} requests", fleet, StringComparison.Ordinal),
+            other => Assert.StartsWith("Put of prefix 'cfg/' from bystander:1", other, StringComparison.Ordinal));
         Assert.InRange(Report().ClientUses!.Length, 100, 600);
         Assert.Single(Reply(Report()).Fleets!);
         Assert.Empty(Reply(Report(), onlyUser: "pay").Fleets!);
@@ -45,7 +45,7 @@ public sealed class FleetTests
     {
         for (var host = 0; host < 150; host++)
             Send($"host{host}", user: null, "Range", 3, key.Replace("#", $"{host}", StringComparison.Ordinal));
-        Assert.StartsWith($"{kind} from 150 hosts", Assert.Single(ClusterClients.Top([Report()])).Text, StringComparison.Ordinal);
+        Assert.StartsWith($"{kind} from 150 hosts", Assert.Single(ClusterClients.Top([Report()])), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class FleetTests
     {
         for (var host = 0; host < 10; host++)
             Send($"host{host}", "shop", "Range", host == 7 ? 500 : 5);
-        Assert.Contains("10 hosts, mostly host7", Assert.Single(ClusterClients.Top([Report(), Report()])).Text, StringComparison.Ordinal);
+        Assert.Contains("10 hosts, mostly host7", Assert.Single(ClusterClients.Top([Report(), Report()])), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -64,7 +64,7 @@ public sealed class FleetTests
         for (var interval = 0; interval < 4; interval++)
         {
             time.Advance(TimeSpan.FromSeconds(30));
-            Assert.Matches("user shop.*200 connections", Assert.Single(ClusterClients.Top([Report()])).Text);
+            Assert.Matches("user shop.*200 connections", Assert.Single(ClusterClients.Top([Report()])));
         }
 
         leaked.ForEach(connection => connection.Dispose());
