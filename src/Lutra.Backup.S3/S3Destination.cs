@@ -53,35 +53,19 @@ public sealed class S3Destination : IBackupDestination
         }
     }
 
-    public Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken) => requests.RunAsync<byte[]?>(
+    public Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken) => RunUnlessMissingAsync(
         new($"Reading {Location}/{name}", "s3:GetObject") { IsPartOfLongRead = true }, async (client, progressed, token) =>
         {
-            try
-            {
-                using var response = await client.GetObjectAsync(address.Bucket, address.Prefix + name, token).ConfigureAwait(false);
-                return await ReadAsync(response, progressed, token).ConfigureAwait(false);
-            }
-            catch (AmazonS3Exception missing) when (IsMissing(missing))
-            {
-                return null;
-            }
+            using var response = await client.GetObjectAsync(address.Bucket, address.Prefix + name, token).ConfigureAwait(false);
+            return await ReadAsync(response, progressed, token).ConfigureAwait(false);
         }, cancellationToken);
 
     public IAsyncEnumerable<BackupObject> ListAsync(string prefix, string after, CancellationToken cancellationToken) =>
         listing.ListAsync(prefix, after, cancellationToken);
 
-    public Task DeleteAsync(string name, CancellationToken cancellationToken) =>
-        requests.RunAsync<DeleteObjectResponse?>(new($"Deleting {Location}/{name}", "s3:DeleteObject"), async (client, _, token) =>
-        {
-            try
-            {
-                return await client.DeleteObjectAsync(address.Bucket, address.Prefix + name, token).ConfigureAwait(false);
-            }
-            catch (AmazonS3Exception missing) when (IsMissing(missing))
-            {
-                return null;
-            }
-        }, cancellationToken);
+    public Task DeleteAsync(string name, CancellationToken cancellationToken) => RunUnlessMissingAsync(
+        new($"Deleting {Location}/{name}", "s3:DeleteObject"),
+        (client, _, token) => client.DeleteObjectAsync(address.Bucket, address.Prefix + name, token), cancellationToken);
 
     /// <summary>Takes one request for a thousand objects. What that request does not delete is deleted singly.</summary>
     public async Task DeleteManyAsync(IReadOnlyList<string> names, CancellationToken cancellationToken)
@@ -118,8 +102,20 @@ public sealed class S3Destination : IBackupDestination
         }
     }
 
-    // Not every 404: a missing bucket and a wrong endpoint have that status too.
-    private static bool IsMissing(AmazonS3Exception refusal) => refusal.ErrorCode == "NoSuchKey";
+    /// <returns>Null if the object is missing.</returns>
+    private Task<T?> RunUnlessMissingAsync<T>(S3Operation operation, S3Requests.Request<T> request, CancellationToken cancellationToken)
+        where T : class => requests.RunAsync<T?>(operation, async (client, progressed, token) =>
+        {
+            try
+            {
+                return await request(client, progressed, token).ConfigureAwait(false);
+            }
+            catch (AmazonS3Exception missing) when (missing.ErrorCode == "NoSuchKey")
+            {
+                // Not every 404: a missing bucket and a wrong endpoint have that status too.
+                return null;
+            }
+        }, cancellationToken);
 
     private static async Task<byte[]> ReadAsync(GetObjectResponse response, Action progressed, CancellationToken cancellationToken)
     {
