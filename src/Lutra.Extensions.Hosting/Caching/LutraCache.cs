@@ -120,9 +120,8 @@ internal sealed class LutraCache(ILutraClient store, string prefix, Consistency 
         try
         {
             var extended = entry with { DeadlineMillis = nowMillis + entry.WindowMillis + (entry.WindowMillis / RewritesPerWindow) };
-            var isUnchanged = new Compare(KeyRange.Single(found.Key), CompareTarget.ModRevision, CompareResult.Equal, found.ModRevision.Value);
-            var rewrite = new TransactionOperation([isUnchanged], [new PutOperation(found.Key, extended.ToBytes(), IgnoreLease: true)], []);
-            await store.TransactAsync(rewrite).ConfigureAwait(false);
+            var rewrite = new PutOperation(found.Key, extended.ToBytes(), IgnoreLease: true);
+            await store.TransactAsync(new TransactionOperation([When.Unchanged(found)], [rewrite], [])).ConfigureAwait(false);
         }
         catch (LutraException)
         {

@@ -1,6 +1,4 @@
-using System.Text;
 using System.Text.Json;
-using Lutra.Recipes.Transactions;
 
 namespace Lutra.Extensions.Hosting.Scheduling;
 
@@ -11,15 +9,14 @@ internal sealed class JobRecordKey(ILutraClient store, string name, Leadership l
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
 
-    private readonly byte[] key = Encoding.UTF8.GetBytes(NameOf(name));
+    private readonly string key = NameOf(name);
     private Revision revision;
 
     public static string NameOf(string job) => $"{job}.schedule";
 
     public async Task<JobRecord?> ReadAsync(CancellationToken cancellationToken)
     {
-        var found = (await store.RangeAsync(new RangeOperation(KeyRange.Single(key)), default, cancellationToken).ConfigureAwait(false))
-            .KeyValues.FirstOrDefault();
+        var found = await store.GetAsync(key, cancellationToken).ConfigureAwait(false);
         revision = found?.ModRevision ?? default;
         try
         {
@@ -27,7 +24,7 @@ internal sealed class JobRecordKey(ILutraClient store, string name, Leadership l
         }
         catch (JsonException invalid)
         {
-            throw new InvalidDataException($"The key '{NameOf(name)}' is not the record of a scheduled job. Delete it.", invalid);
+            throw new InvalidDataException($"The key '{key}' is not the record of a scheduled job. Delete it.", invalid);
         }
     }
 
@@ -45,10 +42,7 @@ internal sealed class JobRecordKey(ILutraClient store, string name, Leadership l
     private async Task<bool> TryWriteAsync(JobRecord record, Compare[] conditions, CancellationToken cancellationToken)
     {
         var value = JsonSerializer.SerializeToUtf8Bytes(record, JobRecordJson.Default.JobRecord);
-        var write = new TransactionOperation(
-            [AtomicWrite.IsAt(key, revision.Value), .. conditions],
-            [new PutOperation(key, value)],
-            [new RangeOperation(KeyRange.Single(key))]);
+        var write = new TransactionOperation([When.Unchanged(key, revision), .. conditions], [Do.Put(key, value)], [Do.Get(key)]);
         for (var isRepeated = false; ; isRepeated = true)
         {
             try

@@ -53,8 +53,7 @@ internal static partial class JsonSettings
         {
             case SettingsNode.Scalar { Text: { } text } when typed && Literal().IsMatch(text):
                 // WriteRawValue would not indent the elements of an array.
-                using (var literal = JsonDocument.Parse(text))
-                    literal.WriteTo(writer);
+                JsonElement.Parse(text).WriteTo(writer);
                 break;
             case SettingsNode.Scalar scalar:
                 writer.WriteStringValue(scalar.Text);

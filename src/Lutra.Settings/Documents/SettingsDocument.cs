@@ -20,7 +20,6 @@ internal sealed class SettingsDocument
     private readonly HashSet<string> arrays = new(StringComparer.OrdinalIgnoreCase);
     private readonly HashSet<string> sections = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, Setting> nulls = new(StringComparer.OrdinalIgnoreCase);
-    private long sizeBytes;
     private int nodes;
 
     /// <param name="isEnvironment">The names are those of environment variables.</param>
@@ -40,7 +39,7 @@ internal sealed class SettingsDocument
     public IEnumerable<Setting> Nulls => nulls.Values;
 
     /// <summary>The size of its paths and values.</summary>
-    public long SizeBytes => sizeBytes;
+    public long SizeBytes { get; private set; }
 
     public static LutraException Fault(long line, string reason, LutraError error = LutraError.InvalidArgument) =>
         new(error, $"Line {line}: {reason}");
@@ -76,8 +75,8 @@ internal sealed class SettingsDocument
     private void Add(string path, SettingsNode node, int depth)
     {
         SettingsNode.CheckBounds(node.Line, depth, ++nodes);
-        sizeBytes += Encoding.UTF8.GetByteCount(path) + Encoding.UTF8.GetByteCount((node as SettingsNode.Scalar)?.Text ?? "");
-        if (sizeBytes > SizeBytesMax)
+        SizeBytes += Encoding.UTF8.GetByteCount(path) + Encoding.UTF8.GetByteCount((node as SettingsNode.Scalar)?.Text ?? "");
+        if (SizeBytes > SizeBytesMax)
             throw Fault(node.Line, $"the keys and values have more than {SizeBytesMax >> 20} MiB.", LutraError.TooLarge);
 
         var name = SettingNames.Configuration(path);
