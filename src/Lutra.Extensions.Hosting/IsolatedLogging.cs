@@ -5,13 +5,6 @@ using Microsoft.Extensions.Logging;
 
 namespace Lutra.Extensions.Hosting;
 
-/// <summary>The way to the log queue of the host's node. It is a service of its own, because resolving the node starts it.</summary>
-internal sealed class NodeLog
-{
-    /// <summary>Takes the call of the sink and the length of the line. Null until the node exists.</summary>
-    public Action<Action, int>? Enqueue { get; set; }
-}
-
 /// <summary>Protects background work from the application's log sink, whose exception would end that work or stop the host.</summary>
 internal static class IsolatedLogging
 {
@@ -19,9 +12,9 @@ internal static class IsolatedLogging
         Console.Error.WriteLine($"The log sink has missed a line of Lutra: {PrintableText.Of(failure.Message)}"));
 
     /// <summary>Returns a logger that does not throw when the sink does. In a host with a node, it does not wait for it either.</summary>
-    public static ILogger Isolate(this IServiceProvider services, ILogger sink) => new Logger(sink, services.GetService<NodeLog>());
+    public static ILogger Isolate(this IServiceProvider services, ILogger sink) => new Logger(sink, services.GetService<NodeHooks>());
 
-    private sealed class Logger(ILogger sink, NodeLog? node) : ILogger
+    private sealed class Logger(ILogger sink, NodeHooks? node) : ILogger
     {
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => sink.BeginScope(state);
@@ -31,7 +24,7 @@ internal static class IsolatedLogging
         public void Log<TState>(
             LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
-            if (node?.Enqueue is { } enqueue)
+            if (node?.EnqueueLog is { } enqueue)
                 enqueue(Write, formatter(state, exception).Length);
             else
                 Sink.Run(Write);

@@ -41,16 +41,17 @@ internal static class SettingsSection
         return Copy(section, key => !isShared || !OnlyOfClients.Contains(key), convert);
     }
 
-    /// <summary>Describes each duration that is a bare number of days, which is how .NET reads "10" and "24:00:00".</summary>
-    public static IEnumerable<string> BareDays(IConfiguration section)
+    /// <summary>Refuses a duration that is a bare number of days, which is how .NET reads "10" and "24:00:00".</summary>
+    /// <param name="owner">Begins the message.</param>
+    public static void RefuseBareDays(IConfiguration section, string owner)
     {
         foreach (var (key, text) in section.AsEnumerable())
         {
             if (IsDuration(key) && TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var span) && span.Days > 0
                 && !text.Contains('.', StringComparison.Ordinal))
             {
-                yield return $"{key.Replace(':', '.')} is \"{text}\", which .NET reads as {span.Days} days. "
-                    + "Write a unit, as in 30s, 10m, 24h or 7d.";
+                throw new InvalidOperationException($"{owner}: {key.Replace(':', '.')} is \"{text}\", "
+                    + $"which .NET reads as {span.Days} days. Write a unit, as in 30s, 10m, 24h or 7d.");
             }
         }
     }

@@ -3,7 +3,6 @@ using System.Reflection;
 using Lutra;
 using Lutra.Extensions.Hosting;
 using Lutra.Extensions.Hosting.Configuration;
-using Lutra.Extensions.Hosting.Health;
 using Lutra.Extensions.Node;
 using Lutra.Node.Model.Options;
 using Lutra.Recipes.Stores;
@@ -39,8 +38,7 @@ public static class LutraNodeServiceCollectionExtensions
             services.AddSingleton<ILutraClient>(provider => provider.GetRequiredService<LutraNode>());
             services.AddSingleton(new RegisteredStore(Key: null, SettingsSection.Node, provider => SettingsOf(provider).Prefix));
             SettingsGuard.AddTo(services);
-            services.AddSingleton<NodeLog>();
-            services.AddSingleton<NodeWarnings>();
+            services.AddSingleton<NodeHooks>();
             services.AddHostedService(provider => provider.GetRequiredService<HostedNode>());
         }
 
@@ -61,8 +59,9 @@ public static class LutraNodeServiceCollectionExtensions
                 settings, provider.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance,
                 provider.GetService<IHostApplicationLifetime>(), provider.GetTime());
             ApplicationPrefix.Choose(provider.WithJson(hosted.Node), settings.Prefix);
-            provider.GetRequiredService<NodeLog>().Enqueue = (write, length) => hosted.Node.Lifecycle.LogQueue.Add(write, length);
-            provider.GetRequiredService<NodeWarnings>().Of = store => ReferenceEquals(store, hosted.Node) ? hosted.Warnings : [];
+            var hooks = provider.GetRequiredService<NodeHooks>();
+            hooks.EnqueueLog = (write, length) => hosted.Node.Lifecycle.LogQueue.Add(write, length);
+            hooks.WarningsOf = store => ReferenceEquals(store, hosted.Node) ? hosted.Warnings : [];
             return hosted;
         }
         catch (Exception invalid)
@@ -89,8 +88,7 @@ public static class LutraNodeServiceCollectionExtensions
             throw new InvalidOperationException("Lutra node: Backup is a section, not a value. Set Backup:Destination.");
 
         // A retention of that many days would let the disk fill up.
-        if (SettingsSection.BareDays(section).FirstOrDefault() is { } days)
-            throw new InvalidOperationException($"Lutra node: {days}");
+        SettingsSection.RefuseBareDays(section, "Lutra node");
     }
 
     private static string ConvertSize(string key, string value) =>

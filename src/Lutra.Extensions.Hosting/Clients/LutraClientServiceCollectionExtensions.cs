@@ -76,8 +76,7 @@ public static class LutraClientServiceCollectionExtensions
         if ((configuration.GetConnectionString(name) ?? section[nameof(settings.Endpoints)]) is { } list)
             settings.Endpoints = list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
-        if (SettingsSection.BareDays(section).FirstOrDefault() is { } days)
-            throw new InvalidOperationException($"Lutra client '{name}': {days}");
+        SettingsSection.RefuseBareDays(section, $"Lutra client '{name}'");
     }
 
     private static ILutraClient Create(IServiceProvider provider, string name)

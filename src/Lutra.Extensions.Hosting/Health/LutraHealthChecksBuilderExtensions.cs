@@ -40,7 +40,7 @@ public static class LutraHealthChecksBuilderExtensions
         var client = store is null && ofSettings is [var first, ..]
             ? services.GetService<ILutraClient>() ?? first
             : services.GetStore(store);
-        var warnings = (services.GetService<NodeWarnings>()?.Of(client) ?? [])
+        var warnings = (services.GetService<NodeHooks>()?.WarningsOf(client) ?? [])
             .Concat(services.GetService<LeaderServiceFailures>()?.Warnings(store) ?? [])
             .Concat(ofSettings.Where(other => other != client).SelectMany(other => ClientFailures.Of(other).Current));
         return new(client, warnings, services.GetServices<HostedStateMachine>().Where(machine => machine.Store == store));
