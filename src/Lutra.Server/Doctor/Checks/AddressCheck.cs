@@ -20,20 +20,18 @@ internal static class AddressCheck
         var recorded = member.Member.PeerAddress;
         var text = $"Node {member.Name} does not answer at its peer address {recorded}; its options name {configured}.";
         if (cluster.Members.FirstOrDefault(other => other.Member.PeerAddress == configured) is { } owner)
-        {
-            return new Finding(
-                "peer_address", member.Name, FindingLevel.Warning,
-                text, $"{Risk} That is the address of node {owner.Name}: start each node with its own directory.");
-        }
+            return Advise($"That is the address of node {owner.Name}: start each node with its own directory.");
 
-        var restart = $"{Risk} Restart it with {recorded} in --listen-peer-urls, or";
+        var restart = $"Restart it with {recorded} in --listen-peer-urls, or";
         var isTls = MemberUrls.TryParse(member.Member.Attributes)?.Peer.Any(url => url.IsTls) == true;
         return PeerAddress.TryParse(configured, out _) is { } address && !IsWildcard(address.Host)
-            ? new Finding(
-                "peer_address", member.Name, FindingLevel.Warning, text, $"{restart} record the other address:",
+            ? Advise(
+                $"{restart} record the other address:",
                 $"etcdctl member update {member.Member.Id} --peer-urls={new HttpUrl(isTls, address.ToString())}")
-            : new Finding(
-                "peer_address", member.Name, FindingLevel.Warning, text, $"{restart} record its address with 'etcdctl member update'.");
+            : Advise($"{restart} record its address with 'etcdctl member update'.");
+
+        Finding Advise(string advice, string? command = null) =>
+            new("peer_address", member.Name, FindingLevel.Warning, text, $"{Risk} {advice}", command);
     }
 
     private static bool IsWildcard(string host) =>

@@ -56,24 +56,20 @@ internal static class MemberCheck
         var cause = CauseOf(link);
         if (link is { Untrusted: true })
         {
-            return new Finding(
-                "unreachable", member.Name, FindingLevel.Problem, $"Node {member.Name} accepts connections, but the TLS handshake fails.",
+            return Problem(
+                $"Node {member.Name} accepts connections, but the TLS handshake fails.",
                 $"{link.Failure?.TrimEnd('.')}. " + (cluster.Own.Certificates?.Any(certificate => certificate.ForPeers) == true
                     ? "Give it a valid peer certificate and the CAs that the other nodes have. After 'lutra init', copy its credentials."
                     : $"Give all nodes the same {cluster.Names[OptionTable.PeerSecret]}, or valid certificates of the same CA."));
         }
 
         if (link?.Failure?.Contains(PeerProtocol.UpgradeAdvice, StringComparison.Ordinal) == true)
-        {
-            return new Finding(
-                "unreachable", member.Name, FindingLevel.Problem, $"Node {member.Name} is too old.", PeerProtocol.UpgradeAdvice);
-        }
+            return Problem($"Node {member.Name} is too old.", PeerProtocol.UpgradeAdvice);
 
         MemberReport[] connected = [.. cluster.Reports.Where(report => report.PeerOf(member.Member) is { Connected: true })];
         if (connected.Length > 0)
         {
-            return new Finding(
-                "unreachable", member.Name, FindingLevel.Problem,
+            return Problem(
                 $"Node {cluster.Own.Name} cannot reach node {member.Name}, although {ClusterView.Nodes(connected)} can.",
                 $"{cause}Check the network between the two.");
         }
@@ -82,7 +78,9 @@ internal static class MemberCheck
             ? $"Nothing listens at {member.Member.PeerAddress}. Start the node; if it has stopped by itself, its log says why. "
                 + "It catches up automatically."
             : $"{cause}Start the node if it is stopped; otherwise check its machine and the network.";
-        return new Finding("unreachable", member.Name, FindingLevel.Problem, $"Node {member.Name} is unreachable.", advice);
+        return Problem($"Node {member.Name} is unreachable.", advice);
+
+        Finding Problem(string text, string cure) => new("unreachable", member.Name, FindingLevel.Problem, text, cure);
     }
 
     private static Finding Slow(ReportedMember member) => new(

@@ -65,23 +65,20 @@ internal static class SpaceCheck
             && leader.StoreBytes is { } storeBytes && storeBytes - (peer.TransferReceived ?? 0) > free)
         {
             var text = $"{disk} has no room for a snapshot of the store, which has {Figures.Size(storeBytes)}, and the node is behind.";
-            return WithReplacement(new Finding("disk_space", node.Name, FindingLevel.Warning, text, Cure), leader, node);
+            return WithReplacement(Warning(text, Cure), leader, node);
         }
 
         // A small disk never has as much free as a large one should keep.
         if (free < Math.Max(total / 20, Math.Min(total / 4, DiskFreeMin)))
-        {
-            return new Finding(
-                "disk_space", node.Name, FindingLevel.Warning,
-                $"{disk} is nearly full: {Figures.Size(free)} of {Figures.Size(total)} are free.", Cure);
-        }
+            return Warning($"{disk} is nearly full: {Figures.Size(free)} of {Figures.Size(total)} are free.", Cure);
 
         if (TimeUntilFull(node) is not { } left || left >= FullSoon)
             return null;
-        return new Finding(
-            "disk_space", node.Name, FindingLevel.Warning,
+        return Warning(
             $"{disk} will be full in about {Figures.Count((long)Math.Max(1, Math.Round(left.TotalHours)), "hour")}.",
             $"{Figures.Size(free)} are free; the estimate is based on growth in the last few minutes.");
+
+        Finding Warning(string what, string cure) => new("disk_space", node.Name, FindingLevel.Warning, what, cure);
     }
 
     // A compaction reaches a member through its log, for which it has no room. Its replacement gets the leader's history.
