@@ -13,7 +13,7 @@ namespace Lutra.Simulation.Runs;
 internal sealed class Recovery
 {
     private readonly FaultContext context;
-    private readonly IReadOnlyList<IWorkload> workloads;
+    private readonly IReadOnlyList<Workload> workloads;
     private readonly InvariantChecker watch;
     private readonly Func<Func<bool>, TimeSpan, bool> until;
     private readonly Action<string> violated;
@@ -21,7 +21,7 @@ internal sealed class Recovery
     private readonly SimulatedNode[] away;
     private readonly TimeSpan electionTimeout;
 
-    public Recovery(FaultContext context, IReadOnlyList<IWorkload> workloads, InvariantChecker watch, Func<Func<bool>, TimeSpan, bool> until, Action<string> violated)
+    public Recovery(FaultContext context, IReadOnlyList<Workload> workloads, InvariantChecker watch, Func<Func<bool>, TimeSpan, bool> until, Action<string> violated)
     {
         (this.context, this.workloads, this.watch, this.until, this.violated) = (context, workloads, watch, until, violated);
         context.Supervisor.Close();

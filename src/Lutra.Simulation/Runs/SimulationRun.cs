@@ -32,7 +32,7 @@ internal sealed class SimulationRun
     private readonly StallCheck stuck;
     private readonly StalledLeaderCheck stuckLeaders;
     private readonly FaultContext context;
-    private readonly IWorkload[] workloads;
+    private readonly Workload[] workloads;
     private string? violation;
 
     private SimulationRun(Scenario scenario, RunRecording? recording)

@@ -11,7 +11,7 @@ internal sealed class BankClient(WorkloadContext context, int number, BankWorklo
     private long newest;
 
     /// <summary>Reads all accounts through each of <paramref name="nodes"/>, at the newest revision and once at an older one.</summary>
-    public void ReadBack(IReadOnlyList<SimulatedNode> nodes) =>
+    public override void ReadBack(IReadOnlyList<SimulatedNode> nodes) =>
         ThroughEach(nodes, (node, then) => ReadAll(node, 0, _ => ReadAll(node, SomeRevision(), _ => then())));
 
     protected override bool IsFinished => bank.IsFinished;

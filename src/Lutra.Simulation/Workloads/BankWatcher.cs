@@ -31,7 +31,7 @@ internal sealed class BankWatcher(WorkloadContext context, int number, BankWorkl
         foreach (var account in found.KeyValues)
             accounts[Encoding.UTF8.GetString(account.Key.Span)] = account;
         var watch = new WatchOperation(BankWorkload.Range, new Revision(found.Revision.Value + 1));
-        var node = Context.Cluster.Nodes[Random.Next(Context.Cluster.Nodes.Count)];
+        var node = AnyNode();
         session = new WatchSession(node, watch, new ScarceMemory(Random), batch => OnBatch(node, batch), _ => { });
         session.Open();
     }

@@ -8,7 +8,7 @@ namespace Lutra.Simulation.Workloads;
 /// Transactions move money between accounts. All accounts at one revision always have the same total, through any node and at old revisions
 /// too (promise P1). All readers of a revision see the same balances, and so do copies that are kept with a watch.
 /// </summary>
-internal sealed class BankWorkload : IWorkload
+internal sealed class BankWorkload : Workload
 {
     public const string Title = "bank";
     public const int Accounts = 8;
@@ -17,26 +17,20 @@ internal sealed class BankWorkload : IWorkload
     private const int ChecksMax = 3000;
 
     private readonly BankClient[] clients;
-    private readonly BankWatcher[] copies;
     private int checks;
     // What the first reader of each revision saw.
     private readonly SortedDictionary<long, long[]> seen = [];
 
     public BankWorkload(WorkloadContext context)
+        : base(Title)
     {
-        clients = [.. Enumerable.Range(1, context.Clients).Select(number => new BankClient(context, number, this))];
-        copies = [.. Enumerable.Range(1, (context.Clients + 3) / 4).Select(number => new BankWatcher(context, number, this))];
+        clients = AddClients(context.Clients, number => new BankClient(context, number, this));
+        AddClients((context.Clients + 3) / 4, number => new BankWatcher(context, number, this));
     }
 
-    public string Name => Title;
+    public override long Done => clients.Sum(client => client.Done);
 
-    public string? Violation { get; private set; }
-
-    public bool IsIdle => clients.All(client => client.IsIdle) && copies.All(copy => copy.IsIdle);
-
-    public long Done => clients.Sum(client => client.Done);
-
-    public long Unknown => clients.Sum(client => client.Unknown);
+    public override long Unknown => clients.Sum(client => client.Unknown);
 
     /// <summary>The range of all accounts.</summary>
     public static KeyRange Range { get; } = KeyRange.Prefix("bank/"u8.ToArray());
@@ -52,30 +46,6 @@ internal sealed class BankWorkload : IWorkload
     public static byte[] ValueOf(long balance) => Encoding.UTF8.GetBytes(balance.ToString(CultureInfo.InvariantCulture));
 
     public static long BalanceOf(KeyValue account) => long.Parse(Encoding.UTF8.GetString(account.Value.Span), CultureInfo.InvariantCulture);
-
-    public void Start()
-    {
-        foreach (var client in clients)
-            client.Start();
-        foreach (var copy in copies)
-            copy.Start();
-    }
-
-    public void Stop()
-    {
-        foreach (var client in clients)
-            client.Stop();
-        foreach (var copy in copies)
-            copy.Stop();
-    }
-
-    public void ReadBack(IReadOnlyList<SimulatedNode> nodes)
-    {
-        foreach (var client in clients)
-            client.ReadBack(nodes);
-    }
-
-    public string? Verify() => Violation;
 
     public bool IsFinished => checks >= ChecksMax;
 

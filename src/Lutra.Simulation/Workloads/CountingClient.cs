@@ -11,18 +11,12 @@ namespace Lutra.Simulation.Workloads;
 /// read must return the last acknowledged or read value, or a later one whose outcome was unknown. The cheapest workload, and the first to
 /// notice a lost or stale value.
 /// </summary>
-internal sealed class CountingClient : IWorkloadClient
+internal sealed class CountingClient : WorkloadClient
 {
     public const string Title = "counting";
 
     private const int NumberDigits = 8;
 
-    private static readonly TimeSpan LostAfter = TimeSpan.FromSeconds(20);
-
-    private readonly SimulatedScheduler scheduler;
-    private readonly SimulatedCluster cluster;
-    private readonly RequestBudget budget;
-    private readonly Random random;
     private readonly string name;
     private readonly byte[] key;
     private readonly int valueBytesMax;
@@ -30,68 +24,33 @@ internal sealed class CountingClient : IWorkloadClient
     private readonly Action<string> violated;
     private long lastWritten;
     private long oldestAllowed;
-    private long turn;
-    private bool isStopped;
 
     public CountingClient(WorkloadContext context, int number, Action<string> violated)
+        : base(context, $"counting client {number}")
     {
-        cluster = context.Cluster;
-        scheduler = context.Scheduler;
-        budget = context.Budget;
         this.violated = violated;
-        random = scheduler.RandomFor($"counting client {number}");
-        valueBytesMax = (int)random.LogUniform(16, 20_000);
+        valueBytesMax = (int)Random.LogUniform(16, 20_000);
         name = $"counting, client {number}";
         key = Encoding.UTF8.GetBytes($"counting/{number}");
     }
 
-    public long Done { get; private set; }
+    protected override TimeSpan ResponseTimeout => TimeSpan.FromSeconds(20);
 
-    public long Unknown { get; private set; }
-
-    public bool IsIdle { get; private set; } = true;
-
-    public void Start()
-    {
-        IsIdle = false;
-        scheduler.After(TimeSpan.FromMilliseconds(random.Next(200)), Next);
-    }
-
-    public void Stop() => isStopped = true;
+    protected override int PauseMillisMax => 30;
 
     /// <summary>Reads through each of <paramref name="nodes"/> in turn, after recovery.</summary>
-    public void ReadBack(IReadOnlyList<SimulatedNode> nodes)
-    {
-        IsIdle = false;
-        ReadFrom(nodes, 0);
-    }
+    public override void ReadBack(IReadOnlyList<SimulatedNode> nodes) => ThroughEach(nodes, Read);
 
-    private void ReadFrom(IReadOnlyList<SimulatedNode> nodes, int at)
+    protected override void Act()
     {
-        if (at == nodes.Count)
-            IsIdle = true;
-        else
-            Read(nodes[at], () => ReadFrom(nodes, at + 1));
-    }
-
-    private void Next()
-    {
-        if (isStopped)
-        {
-            IsIdle = true;
-            return;
-        }
-
-        var node = cluster.Nodes[random.Next(cluster.Nodes.Count)];
-        if (!node.IsUp || node.Loop is null)
-            scheduler.After(TimeSpan.FromMilliseconds(20), Next);
-        else if (random.Next(3) == 0)
+        var node = AnyNode();
+        if (node.Loop is null)
+            ContinueAfter(TimeSpan.FromMilliseconds(20));
+        else if (Random.Next(3) == 0)
             Read(node, Continue);
         else
             Write(node);
     }
-
-    private void Continue() => budget.After(TimeSpan.FromMilliseconds(random.Next(30)), Next);
 
     private static byte[] ValueOf(long number, int length)
     {
@@ -107,16 +66,9 @@ internal sealed class CountingClient : IWorkloadClient
     private void Write(SimulatedNode node)
     {
         var number = ++lastWritten;
-        var mine = ExpectResponse(() =>
+        var value = ValueOf(number, Random.Next(NumberDigits, valueBytesMax));
+        node.Requests.Write(new WriteCommand(new PutOperation(key, value)), null, ExpectResponse(ResponseTimeout, response =>
         {
-            NoteUnknown(number);
-            Continue();
-        });
-        var value = ValueOf(number, random.Next(NumberDigits, valueBytesMax));
-        node.Requests.Write(new WriteCommand(new PutOperation(key, value)), null, response =>
-        {
-            if (!Answered(mine))
-                return;
             if (response.IsDone)
             {
                 Done++;
@@ -124,21 +76,19 @@ internal sealed class CountingClient : IWorkloadClient
             }
             else if (response.IsUnknown)
             {
-                NoteUnknown(number);
+                Unknown++;
+                unknown.Add(number);
             }
 
             Continue();
-        }, name);
+        }), name);
     }
 
     private void Read(SimulatedNode node, Action then)
     {
         var oldest = oldestAllowed;
-        var mine = ExpectResponse(then);
-        node.Requests.Read(new RangeOperation(KeyRange.Single(key)), response =>
+        node.Requests.Read(new RangeOperation(KeyRange.Single(key)), ExpectResponse(ResponseTimeout, response =>
         {
-            if (!Answered(mine))
-                return;
             if (response.Result is RangeResult found)
             {
                 Done++;
@@ -146,45 +96,19 @@ internal sealed class CountingClient : IWorkloadClient
             }
 
             then();
-        }, name);
+        }), name);
     }
 
     private void Check(RangeResult found, long oldest, SimulatedNode node)
     {
         var read = found.KeyValues.IsEmpty ? 0 : NumberOf(found.KeyValues[0].Value.Span);
         if (read > lastWritten)
-            violated($"{Name} holds {read}, which was never written (read on {node.Label} at {scheduler.Now})");
+            violated($"{Name} holds {read}, which was never written (read on {node.Label} at {Now})");
         else if (read < oldest && !unknown.Contains(read))
-            violated($"{Name} holds {read}, though {oldest} was acknowledged or read before (read on {node.Label} at {scheduler.Now})");
+            violated($"{Name} holds {read}, though {oldest} was acknowledged or read before (read on {node.Label} at {Now})");
         else
             oldestAllowed = Math.Max(oldestAllowed, unknown.Contains(read) ? oldestAllowed : read);
     }
 
     private string Name => Encoding.UTF8.GetString(key);
-
-    private void NoteUnknown(long number)
-    {
-        Unknown++;
-        unknown.Add(number);
-    }
-
-    // A node that dies does not tell its clients, so the client has a timeout.
-    private long ExpectResponse(Action given)
-    {
-        var mine = ++turn;
-        scheduler.After(LostAfter, () =>
-        {
-            if (Answered(mine))
-                given();
-        });
-        return mine;
-    }
-
-    private bool Answered(long mine)
-    {
-        if (turn != mine)
-            return false;
-        turn++;
-        return true;
-    }
 }

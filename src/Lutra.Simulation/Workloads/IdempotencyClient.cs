@@ -11,7 +11,7 @@ namespace Lutra.Simulation.Workloads;
 /// version of the key then counts each put once, and later repeats return the same result (I13, pitfall C01).
 /// </summary>
 internal sealed class IdempotencyClient(WorkloadContext context, int number, Action<string> violated)
-    : SequentialClient(context, $"idempotency client {number}"), IWorkloadClient
+    : SequentialClient(context, $"idempotency client {number}")
 {
     public const string Title = "idempotency";
 
@@ -21,7 +21,7 @@ internal sealed class IdempotencyClient(WorkloadContext context, int number, Act
     private bool mayBeDone;
 
     /// <summary>Reads the number of puts through each of <paramref name="nodes"/>.</summary>
-    public void ReadBack(IReadOnlyList<SimulatedNode> nodes) => ThroughEach(nodes, (node, then) =>
+    public override void ReadBack(IReadOnlyList<SimulatedNode> nodes) => ThroughEach(nodes, (node, then) =>
         Read(node, new RangeOperation(KeyRange.Single(key)), response =>
         {
             if (response.Result is RangeResult found)

@@ -9,7 +9,7 @@ namespace Lutra.Simulation.Workloads;
 /// Transactions over a few lists. Each appends to some lists if nobody else has meanwhile, and reads others. The history must be strictly
 /// serializable: no append is lost or repeated, all clients see one order, and that order agrees with real time (promise P1).
 /// </summary>
-internal sealed class ListWorkload : IWorkload
+internal sealed class ListWorkload : Workload
 {
     public const string Title = "lists";
 
@@ -23,21 +23,12 @@ internal sealed class ListWorkload : IWorkload
     private int lists;
 
     public ListWorkload(WorkloadContext context)
+        : base(Title)
     {
         current = [.. Enumerable.Range(0, context.Random.Next(1, 5))];
         lists = current.Length;
-        clients = [.. Enumerable.Range(1, context.Clients).Select(number => new ListClient(context, number, this))];
+        clients = AddClients(context.Clients, number => new ListClient(context, number, this));
     }
-
-    public string Name => Title;
-
-    public string? Violation => null;
-
-    public bool IsIdle => clients.All(client => client.IsIdle);
-
-    public long Done => clients.Sum(client => client.Done);
-
-    public long Unknown => clients.Sum(client => client.Unknown);
 
     /// <summary>The lists in use.</summary>
     public IReadOnlyList<int> Current => current;
@@ -46,21 +37,9 @@ internal sealed class ListWorkload : IWorkload
 
     public static byte[] KeyOf(int list) => Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"list/{list:D6}"));
 
-    public void Start()
-    {
-        foreach (var client in clients)
-            client.Start();
-    }
+    public override void ReadBack(IReadOnlyList<SimulatedNode> nodes) => clients[0].ReadBack(nodes, lists);
 
-    public void Stop()
-    {
-        foreach (var client in clients)
-            client.Stop();
-    }
-
-    public void ReadBack(IReadOnlyList<SimulatedNode> nodes) => clients[0].ReadBack(nodes, lists);
-
-    public string? Verify() =>
+    public override string? Verify() =>
         ListHistoryChecker.Check([.. history, .. clients.Select(client => client.UnderWay).OfType<ListTransaction>()]) is { } wrong ? $"P1: {wrong}" : null;
 
     public void Record(ListTransaction transaction)

@@ -9,7 +9,7 @@ namespace Lutra.Simulation.Workloads;
 /// increase; no lease expires before its last acknowledged renewal plus its time to live; no lease outlives its holder for long; nothing is
 /// written under an old token (pitfalls K03, K04).
 /// </summary>
-internal sealed class LockWorkload : IWorkload
+internal sealed class LockWorkload : Workload
 {
     public const string Title = "locks";
 
@@ -18,26 +18,16 @@ internal sealed class LockWorkload : IWorkload
 
     private readonly WorkloadContext context;
     private readonly LockClient[] lockers;
-    private readonly SequentialClient[] clients;
     private readonly LockHistory[] books;
 
     public LockWorkload(WorkloadContext context)
+        : base(Title)
     {
         this.context = context;
         books = [.. Enumerable.Range(0, context.Random.Next(1, 4)).Select(which => new LockHistory(which))];
-        lockers = [.. Enumerable.Range(1, context.Clients).Select(number => new LockClient(context, number, this))];
-        clients = [.. lockers, new SessionClient(context, found => Violation ??= found)];
+        lockers = AddClients(context.Clients, number => new LockClient(context, number, this));
+        AddClient(new SessionClient(context, Violated));
     }
-
-    public string Name => Title;
-
-    public string? Violation { get; private set; }
-
-    public bool IsIdle => clients.All(client => client.IsIdle);
-
-    public long Done => clients.Sum(client => client.Done);
-
-    public long Unknown => clients.Sum(client => client.Unknown);
 
     public int Locks => books.Length;
 
@@ -47,22 +37,10 @@ internal sealed class LockWorkload : IWorkload
 
     public static byte[] GuardedBy(int which) => Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"guarded/{which}"));
 
-    public void Start()
-    {
-        foreach (var client in clients)
-            client.Start();
-    }
-
-    public void Stop()
-    {
-        foreach (var client in clients)
-            client.Stop();
-    }
-
     /// <summary>Nobody renews any more, so every lock must become free.</summary>
-    public void ReadBack(IReadOnlyList<SimulatedNode> nodes) => lockers[0].WaitUntilFree(nodes);
+    public override void ReadBack(IReadOnlyList<SimulatedNode> nodes) => lockers[0].WaitUntilFree(nodes);
 
-    public string? Verify() => Violation ?? books.Select(book => book.Verify()).FirstOrDefault(found => found is not null);
+    public override string? Verify() => Violation ?? books.Select(book => book.Verify()).FirstOrDefault(found => found is not null);
 
     /// <summary>A client that asked for a lock at <paramref name="asked"/> holds it, with <paramref name="token"/>.</summary>
     public void Taken(int which, long token, TimeSpan asked, string by) => Violation ??= books[which].Taken(token, asked, context.Scheduler.Now, by);

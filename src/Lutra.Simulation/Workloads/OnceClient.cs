@@ -11,27 +11,14 @@ namespace Lutra.Simulation.Workloads;
 /// key. Each write creates its own key, which shows what happened: an acknowledged write was done exactly once, one with an unknown outcome
 /// at most once, and one that certainly failed never (I13; pitfalls C01, C02, C03, C07).
 /// </summary>
-internal sealed class OnceClient : IWorkloadClient
+internal sealed class OnceClient(WorkloadContext context, int client, Action<string> violated)
+    : WorkloadClient(context, $"once client {client}")
 {
     public const string Title = "once";
 
-    private static readonly TimeSpan responseTimeout = TimeSpan.FromSeconds(12);
-
-    private readonly WorkloadContext context;
-    private readonly Random random;
-    private readonly string prefix;
-    private readonly Action<string> violated;
+    private readonly string prefix = $"once/{client:D2}/";
     private readonly RetryPolicy policy = new();
     private readonly List<WriteOutcome> outcomes = [];
-    private bool isStopped;
-    private long turn;
-
-    public OnceClient(WorkloadContext context, int number, Action<string> violated)
-    {
-        (this.context, this.violated) = (context, violated);
-        random = context.Scheduler.RandomFor($"once client {number}");
-        prefix = $"once/{number:D2}/";
-    }
 
     private enum WriteOutcome
     {
@@ -41,43 +28,27 @@ internal sealed class OnceClient : IWorkloadClient
         Unknown,
     }
 
-    public long Done => outcomes.Count(outcome => outcome == WriteOutcome.Done);
-
-    public long Unknown => outcomes.Count(outcome => outcome == WriteOutcome.Unknown);
-
-    public bool IsIdle { get; private set; } = true;
-
-    public void Start()
-    {
-        IsIdle = false;
-        context.Scheduler.After(TimeSpan.FromMilliseconds(random.Next(200)), Next);
-    }
-
-    public void Stop() => isStopped = true;
+    protected override int PauseMillisMax => 50;
 
     /// <summary>Reads all keys through each of <paramref name="nodes"/> in turn.</summary>
-    public void ReadBack(IReadOnlyList<SimulatedNode> nodes)
-    {
-        IsIdle = false;
-        ReadFrom(nodes, 0);
-    }
-
-    private void Next()
-    {
-        if (isStopped)
+    public override void ReadBack(IReadOnlyList<SimulatedNode> nodes) => ThroughEach(nodes, (node, then) =>
+        node.Requests.Read(new RangeOperation(KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix))), ExpectResponse(ResponseTimeout, response =>
         {
-            IsIdle = true;
-            return;
-        }
+            if (response.Result is RangeResult found)
+                Check(found, node.Label);
+            then();
+        }), prefix));
 
+    protected override void Act()
+    {
         outcomes.Add(WriteOutcome.UnderWay);
-        var write = new Write(outcomes.Count - 1, random.Next(2) == 0, random.Next(context.Cluster.Nodes.Count));
+        var write = new Write(outcomes.Count - 1, Random.Next(2) == 0, Random.Next(Context.Cluster.Nodes.Count));
         Try(write);
     }
 
     private void Try(Write write)
     {
-        var nodes = context.Cluster.Nodes;
+        var nodes = Context.Cluster.Nodes;
         var node = nodes[(write.FirstNode + write.Failures) % nodes.Count];
         if (node.Loop is null)
         {
@@ -86,18 +57,9 @@ internal sealed class OnceClient : IWorkloadClient
             return;
         }
 
-        var mine = ++turn;
-        context.Scheduler.After(responseTimeout, () => Answer(mine, write, new Response(null, LutraError.OutcomeUnknown, "timed out")));
+        var answer = ExpectResponse(ResponseTimeout, response => Ended(write, response));
         var command = new WriteCommand(new PutOperation(Encoding.UTF8.GetBytes(KeyOf(write.Number)), Encoding.UTF8.GetBytes(KeyOf(write.Number))));
-        node.Requests.Write(command, write.HasKey ? KeyOf(write.Number) : null, response => Answer(mine, write, response), prefix);
-    }
-
-    private void Answer(long asked, Write write, Response response)
-    {
-        if (turn != asked)
-            return;
-        turn++;
-        Ended(write, response);
+        node.Requests.Write(command, write.HasKey ? KeyOf(write.Number) : null, answer, prefix);
     }
 
     private void Ended(Write write, Response response)
@@ -114,9 +76,9 @@ internal sealed class OnceClient : IWorkloadClient
         write.IsUnknown |= error == LutraError.OutcomeUnknown;
         write.Failures++;
         var safety = write.HasKey ? CallSafety.WriteWithKey : CallSafety.WriteOnce;
-        var wait = isStopped ? null : policy.Decide(safety, error, write.Failures, context.Cluster.Nodes.Count, random.NextDouble());
+        var wait = IsStopped ? null : policy.Decide(safety, error, write.Failures, Context.Cluster.Nodes.Count, Random.NextDouble());
         if (wait is { } pause)
-            context.Scheduler.After(pause, () => Try(write));
+            Context.Scheduler.After(pause, () => Try(write));
         else
             Finish(write, write.IsUnknown ? WriteOutcome.Unknown : WriteOutcome.NotDone);
     }
@@ -124,30 +86,9 @@ internal sealed class OnceClient : IWorkloadClient
     private void Finish(Write write, WriteOutcome outcome)
     {
         outcomes[write.Number] = outcome;
-        context.Budget.After(TimeSpan.FromMilliseconds(random.Next(50)), Next);
-    }
-
-    private void ReadFrom(IReadOnlyList<SimulatedNode> nodes, int at)
-    {
-        if (at == nodes.Count)
-        {
-            IsIdle = true;
-            return;
-        }
-
-        var mine = ++turn;
-        void Go(Response? response)
-        {
-            if (turn != mine)
-                return;
-            turn++;
-            if (response?.Result is RangeResult found)
-                Check(found, nodes[at].Label);
-            ReadFrom(nodes, at + 1);
-        }
-
-        context.Scheduler.After(responseTimeout, () => Go(null));
-        nodes[at].Requests.Read(new RangeOperation(KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix))), Go, prefix);
+        Done += outcome == WriteOutcome.Done ? 1 : 0;
+        Unknown += outcome == WriteOutcome.Unknown ? 1 : 0;
+        Continue();
     }
 
     private void Check(RangeResult found, string label)
@@ -163,20 +104,14 @@ internal sealed class OnceClient : IWorkloadClient
                 _ => times <= 1,
             };
             if (!isRight)
-                violated($"I13: the write of {KeyOf(number)} ended as {outcomes[number]} and was done {times} times (read on {label} at {context.Scheduler.Now})");
+                violated($"I13: the write of {KeyOf(number)} ended as {outcomes[number]} and was done {times} times (read on {label} at {Now})");
         }
     }
 
     private string KeyOf(int number) => prefix + number.ToString("D6", CultureInfo.InvariantCulture);
 
-    private sealed class Write(int number, bool hasKey, int firstNode)
+    private sealed record Write(int Number, bool HasKey, int FirstNode)
     {
-        public int Number => number;
-
-        public bool HasKey => hasKey;
-
-        public int FirstNode => firstNode;
-
         public int Failures { get; set; }
 
         public bool IsUnknown { get; set; }

@@ -12,7 +12,7 @@ namespace Lutra.Simulation.Workloads;
 /// watches. Each request must end exactly once: done, refused with a useful reason, or unknown. Refused ones were not done and acknowledged
 /// ones were. Afterwards the cluster works as before (promises P6 and P7).
 /// </summary>
-internal sealed class OverloadWorkload : IWorkload
+internal sealed class OverloadWorkload : Workload
 {
     public const string Title = "overload";
 
@@ -36,31 +36,28 @@ internal sealed class OverloadWorkload : IWorkload
     private int reading;
 
     public OverloadWorkload(WorkloadContext context)
+        : base(Title)
     {
         this.context = context;
         pauseMax = context.Random.LogUniform(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(20));
         most = (int)context.Random.LogUniform(50, 1500);
         largestBytes = (int)context.Random.LogUniform(16, 30_000);
-        watches = new IdleWatches(context, found => Violation ??= found);
+        watches = new IdleWatches(context, Violated);
         watchesEachTime = context.Random.Next(2) * (int)context.Random.LogUniform(10, 5_000);
     }
 
-    public string Name => Title;
-
-    public string? Violation { get; private set; }
-
     // Requests to a process that is dead or paused do not end.
-    public bool IsIdle => reading == 0 && writes.All(write => write.Response is not null || !write.Process.IsAlive || write.Process.IsPaused);
+    public override bool IsIdle => reading == 0 && writes.All(write => write.Response is not null || !write.Process.IsAlive || write.Process.IsPaused);
 
-    public long Done => writes.Count(write => write.Response is { IsDone: true });
+    public override long Done => writes.Count(write => write.Response is { IsDone: true });
 
-    public long Unknown => writes.Count(write => write.Response is null or { IsUnknown: true });
+    public override long Unknown => writes.Count(write => write.Response is null or { IsUnknown: true });
 
-    public void Start() => Wait();
+    public override void Start() => Wait();
 
-    public void Stop() => isStopped = true;
+    public override void Stop() => isStopped = true;
 
-    public void ReadBack(IReadOnlyList<SimulatedNode> nodes)
+    public override void ReadBack(IReadOnlyList<SimulatedNode> nodes)
     {
         watches.CheckAll();
         foreach (var node in nodes)
@@ -69,8 +66,6 @@ internal sealed class OverloadWorkload : IWorkload
             Read(node, node.Process!);
         }
     }
-
-    public string? Verify() => Violation;
 
     private void Wait() => context.Scheduler.After(pauseMax * context.Random.NextDouble(), () =>
     {
@@ -154,15 +149,9 @@ internal sealed class OverloadWorkload : IWorkload
 
     private static int NumberOf(ReadOnlySpan<byte> key) => int.Parse(Encoding.UTF8.GetString(key.Slice(prefix.Length, 6)), CultureInfo.InvariantCulture);
 
-    private sealed class BurstWrite(int number, int parts, SimulatedProcess process)
+    /// <param name="Parts">The number of keys that it creates, all or none.</param>
+    private sealed record BurstWrite(int Number, int Parts, SimulatedProcess Process)
     {
-        public int Number => number;
-
-        /// <summary>The number of keys that it creates, all or none.</summary>
-        public int Parts => parts;
-
-        public SimulatedProcess Process => process;
-
         public Response? Response { get; set; }
     }
 }

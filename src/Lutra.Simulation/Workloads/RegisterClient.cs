@@ -7,80 +7,52 @@ using Lutra.Simulation.Cluster;
 namespace Lutra.Simulation.Workloads;
 
 /// <summary>Makes one request at a time, on any register through any running node. Each ends with a response or as unknown.</summary>
-internal sealed class RegisterClient
+/// <param name="record">Records an operation on a register. Returns false if that register has enough.</param>
+internal sealed class RegisterClient(
+    WorkloadContext context, int number, int registers, Func<int, TimedOperation<RegisterOperation>?, bool> record)
+    : WorkloadClient(context, $"register client {number}")
 {
-    private static readonly TimeSpan responseTimeout = TimeSpan.FromSeconds(12);
-
-    private readonly WorkloadContext context;
-    private readonly int number;
-    private readonly int registers;
-    private readonly Func<int, TimedOperation<RegisterOperation>?, bool> record;
-    private readonly Random random;
-    private bool isStopped;
-    private long turn;
     private int written;
     private string? lastSeen;
-
-    /// <param name="record">Records an operation on a register. Returns false if that register has enough.</param>
-    public RegisterClient(WorkloadContext context, int number, int registers, Func<int, TimedOperation<RegisterOperation>?, bool> record)
-    {
-        (this.context, this.number, this.registers, this.record) = (context, number, registers, record);
-        random = context.Scheduler.RandomFor($"register client {number}");
-    }
-
-    public bool IsIdle { get; private set; } = true;
 
     /// <summary>The unanswered request; null: none. If the run ends now, its outcome is unknown.</summary>
     public (int Register, TimedOperation<RegisterOperation> Operation)? UnderWay { get; private set; }
 
-    public void Start()
-    {
-        IsIdle = false;
-        context.Scheduler.After(TimeSpan.FromMilliseconds(random.Next(200)), Next);
-    }
-
-    public void Stop() => isStopped = true;
-
     /// <summary>Reads every register through each of <paramref name="nodes"/> in turn.</summary>
-    public void ReadBack(IReadOnlyList<SimulatedNode> nodes)
-    {
-        IsIdle = false;
-        ReadFrom(nodes, 0);
-    }
+    public override void ReadBack(IReadOnlyList<SimulatedNode> nodes) => ThroughEach(nodes, (node, then) => ReadFrom(node, 0, then));
 
-    private void ReadFrom(IReadOnlyList<SimulatedNode> nodes, int at)
+    private void ReadFrom(SimulatedNode node, int register, Action then)
     {
-        if (at == nodes.Count * registers)
-            IsIdle = true;
+        if (register == registers)
+            then();
         else
-            Request(nodes[at / registers], at % registers, new RegisterOperation(RegisterCall.Get), () => ReadFrom(nodes, at + 1));
+            Request(node, register, new RegisterOperation(RegisterCall.Get), () => ReadFrom(node, register + 1, then));
     }
 
-    private void Next()
+    protected override void Act()
     {
-        var register = random.Next(registers);
-        if (isStopped || !record(register, null))
+        var register = Random.Next(registers);
+        if (!record(register, null))
         {
             IsIdle = true;
             return;
         }
 
-        var node = context.Cluster.Nodes[random.Next(context.Cluster.Nodes.Count)];
+        var node = AnyNode();
         var operation = Draw();
-        void GoOn() => context.Budget.After(TimeSpan.FromMilliseconds(random.Next(40)), Next);
         if (node.Loop is null)
-            GoOn();
-        else if (random.Next(10) == 0)
-            ReadAllRegisters(node, GoOn);
+            Continue();
+        else if (Random.Next(10) == 0)
+            ReadAllRegisters(node, Continue);
         else
-            Request(node, register, operation, GoOn);
+            Request(node, register, operation, Continue);
     }
 
-    private RegisterOperation Draw() => random.Next(8) switch
+    private RegisterOperation Draw() => Random.Next(8) switch
     {
         0 or 1 => new(RegisterCall.Put, NewValue()),
         2 => new(RegisterCall.Delete),
-        3 or 4 => new(RegisterCall.CompareAndSet, NewValue(), random.Next(4) == 0 ? null : lastSeen),
+        3 or 4 => new(RegisterCall.CompareAndSet, NewValue(), Random.Next(4) == 0 ? null : lastSeen),
         _ => new(RegisterCall.Get),
     };
 
@@ -88,45 +60,32 @@ internal sealed class RegisterClient
 
     private void Request(SimulatedNode node, int register, RegisterOperation operation, Action then)
     {
-        var mine = ++turn;
-        var invoked = context.Scheduler.Now.Ticks;
-        void Ended(Response? response)
+        var invoked = Now.Ticks;
+        UnderWay = (register, new(number, invoked, TimedOperation<RegisterOperation>.Never, operation));
+        var ended = ExpectResponse(TimeoutFor(node), response =>
         {
-            if (turn != mine)
-                return;
-            turn++;
             UnderWay = null;
             Note(register, invoked, operation, response);
             then();
-        }
-
-        UnderWay = (register, new(number, invoked, TimedOperation<RegisterOperation>.Never, operation));
-        // A node that was removed meanwhile does not answer.
-        context.Scheduler.After(node.Loop is null ? TimeSpan.Zero : responseTimeout, () => Ended(null));
+        });
         var key = KeyRange.Single(RegisterWorkload.KeyOf(register));
         if (operation.Call == RegisterCall.Get)
-            node.Requests.Read(new RangeOperation(key), Ended, RegisterWorkload.NameOf(number));
+            node.Requests.Read(new RangeOperation(key), ended, RegisterWorkload.NameOf(number));
         else
-            node.Requests.Write(new WriteCommand(ToOperation(operation, key)), idempotencyKey: null, Ended, RegisterWorkload.NameOf(number));
+            node.Requests.Write(new WriteCommand(ToOperation(operation, key)), idempotencyKey: null, ended, RegisterWorkload.NameOf(number));
     }
 
     // One response shows all registers at one moment.
     private void ReadAllRegisters(SimulatedNode node, Action then)
     {
-        var mine = ++turn;
-        var invoked = context.Scheduler.Now.Ticks;
-        void Ended(Response? response)
+        var invoked = Now.Ticks;
+        var ended = ExpectResponse(ResponseTimeout, response =>
         {
-            if (turn != mine)
-                return;
-            turn++;
-            if (response?.Result is RangeResult found)
+            if (response.Result is RangeResult found)
                 NoteAll(invoked, found);
             then();
-        }
-
-        context.Scheduler.After(responseTimeout, () => Ended(null));
-        node.Requests.Read(new RangeOperation(RegisterWorkload.Range), Ended, RegisterWorkload.NameOf(number));
+        });
+        node.Requests.Read(new RangeOperation(RegisterWorkload.Range), ended, RegisterWorkload.NameOf(number));
     }
 
     private void NoteAll(long invoked, RangeResult found)
@@ -135,7 +94,7 @@ internal sealed class RegisterClient
         for (var register = 0; register < registers; register++)
         {
             var value = values.GetValueOrDefault(Encoding.UTF8.GetString(RegisterWorkload.KeyOf(register)));
-            record(register, new TimedOperation<RegisterOperation>(number, invoked, context.Scheduler.Now.Ticks, new RegisterOperation(RegisterCall.Get, value)));
+            record(register, new TimedOperation<RegisterOperation>(number, invoked, Now.Ticks, new RegisterOperation(RegisterCall.Get, value)));
         }
     }
 
@@ -152,21 +111,19 @@ internal sealed class RegisterClient
         return new TransactionOperation([compare], [put], []);
     }
 
-    private void Note(int register, long invoked, RegisterOperation asked, Response? response)
+    private void Note(int register, long invoked, RegisterOperation asked, Response response)
     {
-        var isUnknown = response is null or { IsUnknown: true };
-
         // Failed reads and writes that were certainly not done are left out.
-        if (isUnknown ? asked.Call == RegisterCall.Get : !response!.IsDone)
+        if (response.IsUnknown ? asked.Call == RegisterCall.Get : !response.IsDone)
             return;
-        var answered = response?.Result switch
+        var answered = response.Result switch
         {
             RangeResult found => asked with { Value = lastSeen = found.KeyValues.IsEmpty ? null : Encoding.UTF8.GetString(found.KeyValues[0].Value.Span) },
             DeleteResult deleted => asked with { Succeeded = deleted.Deleted > 0 },
             TransactionResult transaction => asked with { Succeeded = transaction.Succeeded },
             _ => asked,
         };
-        var returned = isUnknown ? TimedOperation<RegisterOperation>.Never : context.Scheduler.Now.Ticks;
+        var returned = response.IsUnknown ? TimedOperation<RegisterOperation>.Never : Now.Ticks;
         record(register, new TimedOperation<RegisterOperation>(number, invoked, returned, answered));
     }
 }

@@ -11,7 +11,7 @@ namespace Lutra.Simulation.Workloads;
 /// Puts, gets of one or all keys, deletes and compare-and-sets on a few shared keys, through all nodes. The history of each key must be
 /// linearizable (promise P1).
 /// </summary>
-internal sealed class RegisterWorkload : IWorkload
+internal sealed class RegisterWorkload : Workload
 {
     public const string Title = "registers";
 
@@ -22,28 +22,15 @@ internal sealed class RegisterWorkload : IWorkload
     private readonly RegisterClient[] clients;
 
     public RegisterWorkload(WorkloadContext context)
+        : base(Title)
     {
         histories = [.. Enumerable.Range(0, context.Random.Next(1, 9)).Select(_ => new RegisterHistory())];
-        clients = [.. Enumerable.Range(1, context.Clients).Select(number => new RegisterClient(context, number, histories.Length, Record))];
+        clients = AddClients(context.Clients, number => new RegisterClient(context, number, histories.Length, Record));
     }
 
-    public string Name => Title;
+    public override long Done => histories.Sum(history => history.Count(operation => !operation.IsUnknown));
 
-    public string? Violation => null;
-
-    public bool IsIdle => clients.All(client => client.IsIdle);
-
-    public long Done => histories.Sum(history => history.Count(operation => !operation.IsUnknown));
-
-    public long Unknown => histories.Sum(history => history.Count(operation => operation.IsUnknown));
-
-    public long Histories { get; private set; }
-
-    public long Undecided { get; private set; }
-
-    public OperationId? Unexplained { get; private set; }
-
-    public IReadOnlyList<OperationId> LongestOrder { get; private set; } = [];
+    public override long Unknown => histories.Sum(history => history.Count(operation => operation.IsUnknown));
 
     /// <summary>The name of a client, for reports.</summary>
     public static string NameOf(int client) => $"registers, client {client}";
@@ -53,21 +40,9 @@ internal sealed class RegisterWorkload : IWorkload
 
     public static byte[] KeyOf(int register) => Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"register/{register}"));
 
-    public void Start()
-    {
-        foreach (var client in clients)
-            client.Start();
-    }
+    public override void ReadBack(IReadOnlyList<SimulatedNode> nodes) => clients[0].ReadBack(nodes);
 
-    public void Stop()
-    {
-        foreach (var client in clients)
-            client.Stop();
-    }
-
-    public void ReadBack(IReadOnlyList<SimulatedNode> nodes) => clients[0].ReadBack(nodes);
-
-    public string? Verify()
+    public override string? Verify()
     {
         for (var register = 0; register < histories.Length; register++)
         {

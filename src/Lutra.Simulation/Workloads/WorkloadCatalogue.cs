@@ -36,7 +36,7 @@ internal static class WorkloadCatalogue
 
     public static IReadOnlyList<string> Names { get; } = [.. All.Select(each => each.Name)];
 
-    public static IWorkload Create(string name, WorkloadContext context) => Of(name).Create(context);
+    public static Workload Create(string name, WorkloadContext context) => Of(name).Create(context);
 
     /// <summary>The probability that a scenario has it.</summary>
     public static double On(string name) => Of(name).On;
@@ -47,6 +47,6 @@ internal static class WorkloadCatalogue
 
     private static WorkloadKind Of(string name) => All.Single(each => each.Name == name);
 
-    private static WorkloadKind Independent(string name, Func<WorkloadContext, int, Action<string>, IWorkloadClient> client) =>
+    private static WorkloadKind Independent(string name, Func<WorkloadContext, int, Action<string>, WorkloadClient> client) =>
         new(name, context => new IndependentClients(name, context, (number, violated) => client(context, number, violated)));
 }

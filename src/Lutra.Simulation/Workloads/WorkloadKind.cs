@@ -3,7 +3,7 @@ namespace Lutra.Simulation.Workloads;
 /// <summary>A kind of workload, for the <see cref="WorkloadCatalogue"/>.</summary>
 /// <param name="Name">One word, as `lutra sim` prints it.</param>
 /// <param name="Create">Creates the workload for one run.</param>
-internal sealed record WorkloadKind(string Name, Func<WorkloadContext, IWorkload> Create)
+internal sealed record WorkloadKind(string Name, Func<WorkloadContext, Workload> Create)
 {
     /// <summary>The probability that a scenario has it.</summary>
     public double On { get; init; } = 0.3;

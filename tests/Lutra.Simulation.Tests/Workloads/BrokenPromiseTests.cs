@@ -104,7 +104,7 @@ public sealed class BrokenPromiseTests
         Assert.StartsWith("P1: it counts", ReadBack(workload), StringComparison.Ordinal);
     }
 
-    private IWorkload Work(string title)
+    private Workload Work(string title)
     {
         var workload = Start(WorkloadCatalogue.Create(title, Context(title)));
         cluster.Scheduler.RunFor(TimeSpan.FromSeconds(5));
@@ -115,7 +115,7 @@ public sealed class BrokenPromiseTests
         return workload;
     }
 
-    private string? ReadBack(IWorkload workload)
+    private string? ReadBack(Workload workload)
     {
         workload.ReadBack(cluster.Nodes);
         Assert.True(cluster.Scheduler.RunUntil(() => workload.IsIdle, TimeSpan.FromSeconds(20)));
@@ -123,7 +123,7 @@ public sealed class BrokenPromiseTests
     }
 
     private static T Start<T>(T workload)
-        where T : IWorkload
+        where T : Workload
     {
         workload.Start();
         return workload;

@@ -6,37 +6,21 @@ using Lutra.Simulation.Workloads;
 namespace Lutra.Simulation.Tests.Workloads;
 
 /// <summary>Clients write one value to two keys at once, and read both. The values must always be equal.</summary>
-internal sealed class PairWorkload : IWorkload
+internal sealed class PairWorkload : Workload
 {
     private readonly PairClient[] clients;
 
-    public PairWorkload(WorkloadContext context) =>
-        clients = [.. Enumerable.Range(1, context.Clients).Select(number => new PairClient(context, number, found => Violation ??= found))];
+    public PairWorkload(WorkloadContext context)
+        : base("pairs") => clients = AddClients(context.Clients, number => new PairClient(context, number, Violated));
 
-    public string Name => "pairs";
-
-    public string? Violation { get; private set; }
-
-    public bool IsIdle => clients.All(client => client.IsIdle);
-
-    public long Done => clients.Sum(client => client.Done);
-
-    public long Unknown => clients.Sum(client => client.Unknown);
-
-    public void Start() => Array.ForEach(clients, client => client.Start());
-
-    public void Stop() => Array.ForEach(clients, client => client.Stop());
-
-    public void ReadBack(IReadOnlyList<SimulatedNode> nodes) => clients[0].ReadBack(nodes);
-
-    public string? Verify() => Violation;
+    public override void ReadBack(IReadOnlyList<SimulatedNode> nodes) => clients[0].ReadBack(nodes);
 }
 
 internal sealed class PairClient(WorkloadContext context, int number, Action<string> violated) : SequentialClient(context, $"pair client {number}")
 {
     private static readonly byte[] left = "pair/left"u8.ToArray(), right = "pair/right"u8.ToArray();
 
-    public void ReadBack(IReadOnlyList<SimulatedNode> nodes) => ThroughEach(nodes, Check);
+    public override void ReadBack(IReadOnlyList<SimulatedNode> nodes) => ThroughEach(nodes, Check);
 
     protected override void SendNext(SimulatedNode node)
     {

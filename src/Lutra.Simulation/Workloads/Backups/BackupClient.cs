@@ -20,7 +20,7 @@ internal sealed class BackupClient(WorkloadContext context, Action<string> viola
     private int restored;
 
     /// <summary>Takes a last snapshot of one of <paramref name="nodes"/>.</summary>
-    public void ReadBack(IReadOnlyList<SimulatedNode> nodes) => ThroughEach([nodes[0]], (node, then) => Take(node, then));
+    public override void ReadBack(IReadOnlyList<SimulatedNode> nodes) => ThroughEach([nodes[0]], (node, then) => Take(node, then));
 
     protected override void SendNext(SimulatedNode node)
     {
@@ -28,7 +28,7 @@ internal sealed class BackupClient(WorkloadContext context, Action<string> viola
         Write(node, new WriteCommand(new PutOperation(mark, Encoding.UTF8.GetBytes(number.ToString(CultureInfo.InvariantCulture)))), response =>
         {
             acknowledged = response.Result?.Revision.Value ?? acknowledged;
-            var other = Context.Cluster.Nodes[Random.Next(Context.Cluster.Nodes.Count)];
+            var other = AnyNode();
             if (other.Loop is null || Random.Next(12) > 0)
                 ContinueAfter(TimeSpan.FromMilliseconds(Random.Next(100)));
             else

@@ -39,7 +39,7 @@ internal sealed class PointInTimeClient(
     private TimeSpan CompleteWithin => TimeSpan.FromSeconds(faults.HasDestroyedObjects ? 100 : 40);
 
     /// <summary>Waits until the backup has all that the first node has applied, and verifies it.</summary>
-    public void ReadBack(IReadOnlyList<SimulatedNode> nodes) =>
+    public override void ReadBack(IReadOnlyList<SimulatedNode> nodes) =>
         ThroughEach([nodes[0]], (node, then) =>
             AwaitComplete((long)(node.Loop?.Replica?.Keyspace.Applied.Index.Value ?? 0), Now + CompleteWithin, then));
 

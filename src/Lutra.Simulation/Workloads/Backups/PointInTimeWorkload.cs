@@ -1,5 +1,4 @@
 using Lutra.Simulation.Backup;
-using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Machine.Scheduling;
 
 namespace Lutra.Simulation.Workloads.Backups;
@@ -9,7 +8,7 @@ namespace Lutra.Simulation.Workloads.Backups;
 /// <see cref="BackupFaults"/>. Random points are restored from it and compared with what the cluster had then, and whatever a node calls
 /// restorable must be. Once the faults end, the backup must have every write.
 /// </summary>
-internal sealed class PointInTimeWorkload : IWorkload
+internal sealed class PointInTimeWorkload : Workload
 {
     public const string Title = "point-in-time";
 
@@ -21,21 +20,12 @@ internal sealed class PointInTimeWorkload : IWorkload
     private bool isStopped;
 
     public PointInTimeWorkload(WorkloadContext context)
+        : base(Title)
     {
         (this.context, destination) = (context, (SimulatedDestination)context.Cluster.Nodes[0].Options.Backup!.Destination);
-        faults = new BackupFaults(context, destination, found => Violation ??= found);
-        client = new PointInTimeClient(context, destination, faults, found => Violation ??= found);
+        faults = new BackupFaults(context, destination, Violated);
+        client = AddClient(new PointInTimeClient(context, destination, faults, Violated));
     }
-
-    public string Name => Title;
-
-    public string? Violation { get; private set; }
-
-    public bool IsIdle => client.IsIdle;
-
-    public long Done => client.Done;
-
-    public long Unknown => client.Unknown;
 
     /// <summary>Small objects, frequent base copies, and often a retention that expires during the run.</summary>
     public static LutraNodeOptions WithBackup(LutraNodeOptions options, IReadOnlyCollection<string> workloads, Random random) => options with
@@ -54,7 +44,7 @@ internal sealed class PointInTimeWorkload : IWorkload
         },
     };
 
-    public void Start()
+    public override void Start()
     {
         var (random, scheduler) = (context.Random, context.Scheduler);
         var failureRate = random.Next(2) == 0 ? 0 : random.LogUniform(0.002, 0.1);
@@ -67,19 +57,15 @@ internal sealed class PointInTimeWorkload : IWorkload
         ScheduleOutage();
         ScheduleCheck();
         faults.Start();
-        client.Start();
+        base.Start();
     }
 
-    public void Stop()
+    public override void Stop()
     {
         isStopped = true;
         faults.Stop();
-        client.Stop();
+        base.Stop();
     }
-
-    public void ReadBack(IReadOnlyList<SimulatedNode> nodes) => client.ReadBack(nodes);
-
-    public string? Verify() => Violation;
 
     // These go on after the faults, while the backup recovers.
     private void ScheduleCheck() => context.Scheduler.After(TimeSpan.FromMilliseconds(context.Random.Next(2000)), () =>

@@ -9,7 +9,7 @@ namespace Lutra.Simulation.Workloads.Kubernetes;
 /// Lists, watches and updates objects. The value of an object counts its writes, and each write requires the revision that was seen. A lost
 /// or repeated update therefore shows as an object whose value and version differ.
 /// </summary>
-internal sealed class Controller : SequentialClient, IWorkloadClient
+internal sealed class Controller : SequentialClient
 {
     private const int Pods = 12;
     private const long LeasesPerClient = 1_000_000;
@@ -41,7 +41,7 @@ internal sealed class Controller : SequentialClient, IWorkloadClient
     }
 
     /// <summary>Lists everything through each of <paramref name="nodes"/>, page by page.</summary>
-    public void ReadBack(IReadOnlyList<SimulatedNode> nodes) => ThroughEach(nodes, (node, then) => List(node, _ => then()));
+    public override void ReadBack(IReadOnlyList<SimulatedNode> nodes) => ThroughEach(nodes, (node, then) => List(node, _ => then()));
 
     protected override void SendNext(SimulatedNode node)
     {

@@ -14,7 +14,7 @@ namespace Lutra.Simulation.Workloads.Permissions;
 /// </summary>
 /// <param name="auth">Whether authentication is enabled.</param>
 internal sealed class PermissionClient(WorkloadContext context, int number, AuthStatus auth, Action<string> violated)
-    : SequentialClient(context, $"permission client {number}"), IWorkloadClient
+    : SequentialClient(context, $"permission client {number}")
 {
     // Passwords are not hashed in the simulator. What matters is that a new password ends the user's tokens.
     private const string Hash = "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW";
@@ -34,7 +34,7 @@ internal sealed class PermissionClient(WorkloadContext context, int number, Auth
 
     public static string NameOf(int number, int generation) => string.Create(CultureInfo.InvariantCulture, $"permission/{number}/{generation}");
 
-    public void ReadBack(IReadOnlyList<SimulatedNode> nodes) => ThroughEach(nodes, Check);
+    public override void ReadBack(IReadOnlyList<SimulatedNode> nodes) => ThroughEach(nodes, Check);
 
     protected override void SendNext(SimulatedNode node)
     {

@@ -37,7 +37,7 @@ internal sealed class QuotaClient(WorkloadContext context, int number, QuotaStat
 
     protected override TimeSpan ResponseTimeout => IsStopped ? patienceAtTheEnd : base.ResponseTimeout;
 
-    public void ReadBack(IReadOnlyList<SimulatedNode> nodes) => ThroughEach(nodes, Check);
+    public override void ReadBack(IReadOnlyList<SimulatedNode> nodes) => ThroughEach(nodes, Check);
 
     protected override void SendNext(SimulatedNode node)
     {

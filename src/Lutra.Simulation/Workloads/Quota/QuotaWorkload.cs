@@ -9,7 +9,7 @@ namespace Lutra.Simulation.Workloads.Quota;
 /// refused and not done. Reads, deletions, compactions and revocations of leases go on, and acknowledged data stay. Alarms hold on all
 /// nodes until they are disarmed. Once enough was deleted and compacted, every node has room again by itself.
 /// </summary>
-internal sealed class QuotaWorkload : IWorkload
+internal sealed class QuotaWorkload : Workload
 {
     public const string Title = "quota";
 
@@ -24,32 +24,24 @@ internal sealed class QuotaWorkload : IWorkload
     private static readonly TimeSpan checkInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly WorkloadContext context;
-    private readonly QuotaState quota;
     private readonly QuotaClient[] clients;
-    private readonly AlarmClient? alarms;
     private bool isWaitingForRoom;
 
     public QuotaWorkload(WorkloadContext context)
+        : base(Title)
     {
         this.context = context;
         // One client alone cannot fill the store in one run.
         var count = Math.Max(ClientsMin, context.Clients);
-        quota = new QuotaState(context, count, Violated);
-        clients = [.. Enumerable.Range(1, count).Select(number => new QuotaClient(context, number, quota, Violated))];
-        alarms = context.Random.Next(3) > 0 ? new AlarmClient(context, quota.Alarms, Violated) : null;
+        var quota = new QuotaState(context, count, Violated);
+        clients = AddClients(count, number => new QuotaClient(context, number, quota, Violated));
+        if (context.Random.Next(3) > 0)
+            AddClient(new AlarmClient(context, quota.Alarms, Violated));
     }
 
     public static KeyRange AllKeys { get; } = KeyRange.Prefix("quota/"u8.ToArray());
 
-    public string Name => Title;
-
-    public string? Violation { get; private set; }
-
-    public bool IsIdle => !isWaitingForRoom && clients.All(client => client.IsIdle) && alarms is null or { IsIdle: true };
-
-    public long Done => clients.Sum(client => client.Done) + (alarms?.Done ?? 0);
-
-    public long Unknown => clients.Sum(client => client.Unknown) + (alarms?.Unknown ?? 0);
+    public override bool IsIdle => !isWaitingForRoom && base.IsIdle;
 
     /// <summary>How often a client was refused because of the quota, and how often one could write again after that.</summary>
     public (int Full, int RoomAgain) Times => (clients.Sum(client => client.TimesFull), clients.Sum(client => client.TimesRoomAgain));
@@ -62,29 +54,12 @@ internal sealed class QuotaWorkload : IWorkload
         return options with { QuotaBytes = own + workloads.Where(name => name != Title).Sum(name => growing.Contains(name) ? GrowingTakesBytes : OtherTakesBytes) };
     }
 
-    public void Start()
+    public override void ReadBack(IReadOnlyList<SimulatedNode> nodes)
     {
-        foreach (var client in clients)
-            client.Start();
-        alarms?.Start();
-    }
-
-    public void Stop()
-    {
-        foreach (var client in clients)
-            client.Stop();
-        alarms?.Stop();
-    }
-
-    public void ReadBack(IReadOnlyList<SimulatedNode> nodes)
-    {
-        foreach (var client in clients)
-            client.ReadBack(nodes);
+        base.ReadBack(nodes);
         isWaitingForRoom = true;
         WaitForRoom(nodes);
     }
-
-    public string? Verify() => Violation;
 
     // Everything was deleted and compacted. A node that was removed meanwhile is not checked.
     private void WaitForRoom(IReadOnlyList<SimulatedNode> nodes)
@@ -93,6 +68,4 @@ internal sealed class QuotaWorkload : IWorkload
         if (isWaitingForRoom)
             context.Scheduler.After(checkInterval, () => WaitForRoom(nodes));
     }
-
-    private void Violated(string what) => Violation ??= what;
 }

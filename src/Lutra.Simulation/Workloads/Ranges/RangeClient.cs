@@ -15,7 +15,7 @@ namespace Lutra.Simulation.Workloads.Ranges;
 /// abandons the keys and goes on with others.
 /// </summary>
 internal sealed class RangeClient(WorkloadContext context, int number, Action<string> violated)
-    : SequentialClient(context, $"range client {number}"), IWorkloadClient
+    : SequentialClient(context, $"range client {number}")
 {
     public const string Title = "ranges";
 
@@ -32,7 +32,7 @@ internal sealed class RangeClient(WorkloadContext context, int number, Action<st
     private int idempotencyKeys;
 
     /// <summary>Reads everything through each of <paramref name="nodes"/>.</summary>
-    public void ReadBack(IReadOnlyList<SimulatedNode> nodes) => ThroughEach(nodes, (node, then) =>
+    public override void ReadBack(IReadOnlyList<SimulatedNode> nodes) => ThroughEach(nodes, (node, then) =>
         Check(node, new RangeOperation(Everything), () => Check(node, new RangeOperation(Everything, CountOnly: true), () => CheckLease(node, then))));
 
     protected override void SendNext(SimulatedNode node)

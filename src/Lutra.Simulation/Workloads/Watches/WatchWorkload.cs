@@ -8,7 +8,7 @@ namespace Lutra.Simulation.Workloads.Watches;
 /// another. Every watch receives each revision once, in order and complete. All watches see the same changes, and only those that they
 /// asked for (I11, pitfalls K01, K02). Only compacted revisions may be missing, and the watch must be told.
 /// </summary>
-internal sealed class WatchWorkload : IWorkload
+internal sealed class WatchWorkload : Workload
 {
     public const string Title = "watching";
 
@@ -22,33 +22,32 @@ internal sealed class WatchWorkload : IWorkload
     private readonly WatchHistory history = new();
     private readonly int writers;
     private int writing;
+    private long done;
+    private long unknown;
     private bool isStopped;
 
     public WatchWorkload(WorkloadContext context)
+        : base(Title)
     {
         this.context = context;
         writers = (context.Clients + 1) / 2;
         var told = new SortedDictionary<long, ulong>();
-        watchers = [.. Enumerable.Range(1, writers).Select(number => new FullWatcher(context, number, told, history, found => Violation ??= found))];
-        partWatchers = [.. Enumerable.Range(1, writers).Select(number => new RangeWatcher(context, number, history, found => Violation ??= found))];
+        watchers = [.. Enumerable.Range(1, writers).Select(number => new FullWatcher(context, number, told, history, Violated))];
+        partWatchers = [.. Enumerable.Range(1, writers).Select(number => new RangeWatcher(context, number, history, Violated))];
     }
-
-    public string Name => Title;
 
     /// <summary>The prefix of its keys.</summary>
     public static ReadOnlyMemory<byte> Prefix { get; } = "watched/"u8.ToArray();
 
     public static byte[] KeyOf(int number) => [.. Prefix.Span, (byte)('0' + number)];
 
-    public string? Violation { get; private set; }
+    public override bool IsIdle => writing == 0 && watchers.All(watcher => watcher.IsCaughtUp) && partWatchers.All(watcher => watcher.IsCaughtUp);
 
-    public bool IsIdle => writing == 0 && watchers.All(watcher => watcher.IsCaughtUp) && partWatchers.All(watcher => watcher.IsCaughtUp);
+    public override long Done => done;
 
-    public long Done { get; private set; }
+    public override long Unknown => unknown;
 
-    public long Unknown { get; private set; }
-
-    public void Start()
+    public override void Start()
     {
         foreach (var watcher in watchers)
             watcher.Start();
@@ -58,10 +57,10 @@ internal sealed class WatchWorkload : IWorkload
             context.Scheduler.After(TimeSpan.FromMilliseconds(context.Random.Next(200)), Write);
     }
 
-    public void Stop() => isStopped = true;
+    public override void Stop() => isStopped = true;
 
     /// <summary>Every watch must reach the newest revision of one of <paramref name="nodes"/>.</summary>
-    public void ReadBack(IReadOnlyList<SimulatedNode> nodes)
+    public override void ReadBack(IReadOnlyList<SimulatedNode> nodes)
     {
         var newest = nodes.Max(node => node.Loop?.Replica?.Keyspace.Revision.Value ?? 0);
         foreach (var watcher in watchers)
@@ -70,7 +69,7 @@ internal sealed class WatchWorkload : IWorkload
             watcher.RequireRevision(newest, nodes);
     }
 
-    public string? Verify() => Violation ?? history.Verify(partWatchers.SelectMany(watcher => watcher.Segments));
+    public override string? Verify() => Violation ?? history.Verify(partWatchers.SelectMany(watcher => watcher.Segments));
 
     private void Write()
     {
@@ -94,8 +93,8 @@ internal sealed class WatchWorkload : IWorkload
             if (answered)
                 return;
             answered = true;
-            Done += response is { IsDone: true } ? 1 : 0;
-            Unknown += response is null or { IsUnknown: true } ? 1 : 0;
+            done += response is { IsDone: true } ? 1 : 0;
+            unknown += response is null or { IsUnknown: true } ? 1 : 0;
             Continue();
         }
 
