@@ -37,6 +37,16 @@ internal sealed class SimulatedCluster
             node.Start();
     }
 
+    /// <summary>Slows both directions of all links of a node; see <see cref="NetworkFabric.Slow"/>.</summary>
+    public void SlowLinks(SimulatedNode node, TimeSpan duration, TimeSpan delay, long bytesPerMillisecond)
+    {
+        foreach (var other in Nodes.Where(other => other != node))
+        {
+            Network.Slow(node.Host, other.Host, duration, delay, bytesPerMillisecond);
+            Network.Slow(other.Host, node.Host, duration, delay, bytesPerMillisecond);
+        }
+    }
+
     private static string AddressOf(int number) => $"n{number}:2379";
 
     private SimulatedNode Add(int number, string[] peers, bool join, Func<LutraNodeOptions, LutraNodeOptions>? adjust)

@@ -1,3 +1,4 @@
+using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Machine.Scheduling;
 
 namespace Lutra.Simulation.Runs.Faults;
@@ -36,14 +37,11 @@ internal sealed class ClockFault(FaultContext context)
         }
     }
 
-    public override void Heal()
+    protected override void HealNode(SimulatedNode node)
     {
-        foreach (var node in Context.Cluster.Nodes)
-        {
-            if (node.Process is not { IsAlive: true } process)
-                continue;
-            process.Drift(1);
-            process.WallClockOffset = TimeSpan.Zero;
-        }
+        if (node.Process is not { IsAlive: true } process)
+            return;
+        process.Drift(1);
+        process.WallClockOffset = TimeSpan.Zero;
     }
 }

@@ -1,3 +1,4 @@
+using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Machine.Scheduling;
 
 namespace Lutra.Simulation.Runs.Faults;
@@ -37,9 +38,5 @@ internal sealed class CrashPointFault(FaultContext context)
         }
     }
 
-    public override void Heal()
-    {
-        foreach (var node in Context.Cluster.Nodes)
-            (node.Disk.Faults.CrashIn, node.Disk.Faults.CrashOn) = (0, null);
-    }
+    protected override void HealNode(SimulatedNode node) => (node.Disk.Faults.CrashIn, node.Disk.Faults.CrashOn) = (0, null);
 }

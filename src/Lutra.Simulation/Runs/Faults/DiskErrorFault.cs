@@ -1,3 +1,5 @@
+using Lutra.Simulation.Cluster;
+
 namespace Lutra.Simulation.Runs.Faults;
 
 /// <summary>
@@ -22,9 +24,5 @@ internal sealed class DiskErrorFault(FaultContext context)
             node.Disk.Faults.FailWriteIn = count;
     }
 
-    public override void Heal()
-    {
-        foreach (var node in Context.Cluster.Nodes)
-            (node.Disk.Faults.FailSyncIn, node.Disk.Faults.FailWriteIn) = (0, 0);
-    }
+    protected override void HealNode(SimulatedNode node) => (node.Disk.Faults.FailSyncIn, node.Disk.Faults.FailWriteIn) = (0, 0);
 }

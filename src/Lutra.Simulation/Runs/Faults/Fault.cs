@@ -1,3 +1,5 @@
+using Lutra.Simulation.Cluster;
+
 namespace Lutra.Simulation.Runs.Faults;
 
 /// <summary>
@@ -20,6 +22,13 @@ internal abstract class Fault(FaultContext context, string name)
 
     /// <summary>Ends the fault and undoes whatever would not end by itself. The run starts nodes and restores links.</summary>
     public virtual void Heal()
+    {
+        foreach (var node in context.Cluster.Nodes)
+            HealNode(node);
+    }
+
+    /// <summary>The part of <see cref="Heal"/> for one machine.</summary>
+    protected virtual void HealNode(SimulatedNode node)
     {
     }
 }

@@ -38,15 +38,22 @@ internal sealed class FaultContext(SimulatedCluster cluster, Scenario scenario, 
         return node.IsUp && !node.IsPaused ? node : null;
     }
 
+    /// <summary>Runs <paramref name="action"/> after <paramref name="delay"/>, unless faults have ended by then.</summary>
+    public void Later(TimeSpan delay, Action action) => Scheduler.After(delay, () =>
+    {
+        if (!IsOver)
+            action();
+    });
+
     /// <summary>Pauses the node's process for this long, or until faults end.</summary>
     public void PauseFor(SimulatedNode node, TimeSpan length)
     {
         var process = node.Process;
         Note(node, $"paused for {length.TotalSeconds:F2} s");
         node.Pause();
-        Scheduler.After(length, () =>
+        Later(length, () =>
         {
-            if (node.Process == process && !IsOver)
+            if (node.Process == process)
                 node.Resume();
         });
     }

@@ -25,20 +25,11 @@ internal sealed class FaultInjector(FaultContext context)
         context.Network.Faults = Network.NetworkFaults.None;
     }
 
-    private void WaitForStorm() => context.Scheduler.After(TimeSpan.FromSeconds(random.Next(5, 60)), () =>
+    private void WaitForStorm() => context.Later(TimeSpan.FromSeconds(random.Next(5, 60)), () =>
     {
-        if (context.IsOver)
-            return;
         context.Note(null, "storm");
         foreach (var fault in faults)
-        {
-            context.Scheduler.After(stormLength * random.NextDouble(), () =>
-            {
-                if (!context.IsOver)
-                    fault.Strike();
-            });
-        }
-
+            context.Later(stormLength * random.NextDouble(), fault.Strike);
         WaitForStorm();
     });
 }

@@ -1,3 +1,4 @@
+using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Machine.Scheduling;
 
 namespace Lutra.Simulation.Runs.Faults;
@@ -20,9 +21,5 @@ internal sealed class FullDiskFault(FaultContext context)
         Context.Scheduler.After(length, () => disk.Faults.QuotaBytes = null);
     }
 
-    public override void Heal()
-    {
-        foreach (var node in Context.Cluster.Nodes)
-            node.Disk.Faults.QuotaBytes = null;
-    }
+    protected override void HealNode(SimulatedNode node) => node.Disk.Faults.QuotaBytes = null;
 }

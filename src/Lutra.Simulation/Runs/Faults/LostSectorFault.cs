@@ -30,7 +30,7 @@ internal sealed class LostSectorFault(FaultContext context)
         if (LastConfirmedSector(node.Disk, contained?.Index.Value ?? ulong.MaxValue) is { } sector && Context.Supervisor.MayDamage(node))
         {
             Context.Note(node, $"killed, and sector {sector.Number} of {sector.Path}, the end of its log, is lost");
-            Empty(node.Disk, sector.Path, sector.Number);
+            node.Disk.Empty(sector.Path, sector.Number);
             Context.Supervisor.ExpectRefusedLog(node);
         }
         else
@@ -85,15 +85,5 @@ internal sealed class LostSectorFault(FaultContext context)
         }
 
         return (number, batch, index, end);
-    }
-
-    private static void Empty(SimulatedDisk disk, string path, int sector)
-    {
-        var bytes = disk.ReadAll(path).AsSpan(sector * FileImage.SectorBytes, FileImage.SectorBytes);
-        for (var at = 0; at < bytes.Length; at++)
-        {
-            if (bytes[at] != 0)
-                disk.Corrupt(path, (sector * FileImage.SectorBytes) + at, bytes[at]);
-        }
     }
 }

@@ -37,11 +37,7 @@ internal sealed class PartitionFault(FaultContext context)
         Context.Network.HealAll();
         Context.Note(null, $"partition {shape} of {string.Join(' ', hosts)} for {length.TotalSeconds:F2} s");
         Cut(shape, hosts, Context.Cluster.Leader?.Host ?? hosts[0]);
-        Context.Scheduler.After(length, () =>
-        {
-            if (!Context.IsOver)
-                Context.Network.HealAll();
-        });
+        Context.Later(length, Context.Network.HealAll);
     }
 
     private void Cut(Shape shape, string[] hosts, string leader)

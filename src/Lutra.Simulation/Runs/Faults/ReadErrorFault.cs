@@ -1,3 +1,5 @@
+using Lutra.Simulation.Cluster;
+
 namespace Lutra.Simulation.Runs.Faults;
 
 /// <summary>
@@ -26,9 +28,5 @@ internal sealed class ReadErrorFault(FaultContext context)
         }
     }
 
-    public override void Heal()
-    {
-        foreach (var node in Context.Cluster.Nodes)
-            (node.Disk.Faults.FailReadIn, node.Disk.Faults.MisreadIn) = (0, 0);
-    }
+    protected override void HealNode(SimulatedNode node) => (node.Disk.Faults.FailReadIn, node.Disk.Faults.MisreadIn) = (0, 0);
 }

@@ -1,3 +1,4 @@
+using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Machine.Scheduling;
 
 namespace Lutra.Simulation.Runs.Faults;
@@ -21,9 +22,5 @@ internal sealed class ReadOnlyDiskFault(FaultContext context)
         Context.Scheduler.After(length, () => disk.Faults.IsReadOnly = false);
     }
 
-    public override void Heal()
-    {
-        foreach (var node in Context.Cluster.Nodes)
-            node.Disk.Faults.IsReadOnly = false;
-    }
+    protected override void HealNode(SimulatedNode node) => node.Disk.Faults.IsReadOnly = false;
 }

@@ -18,10 +18,8 @@ internal abstract class RecurringFault : Fault
     private void Wait() => Context.Scheduler.After(mean * (0.1 + (1.8 * Random.NextDouble())), () =>
     {
         Context.Budget.Rush();
-        Context.Scheduler.After(requestTakes * Random.NextDouble(), () =>
+        Context.Later(requestTakes * Random.NextDouble(), () =>
         {
-            if (Context.IsOver)
-                return;
             Strike();
             Wait();
         });

@@ -1,3 +1,4 @@
+using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Machine.Scheduling;
 
 namespace Lutra.Simulation.Runs.Faults;
@@ -23,9 +24,5 @@ internal sealed class SharedPauseFault(FaultContext context)
         }
     }
 
-    public override void Heal()
-    {
-        foreach (var node in Context.Cluster.Nodes)
-            node.Disk.Faults.StallSyncs = false;
-    }
+    protected override void HealNode(SimulatedNode node) => node.Disk.Faults.StallSyncs = false;
 }

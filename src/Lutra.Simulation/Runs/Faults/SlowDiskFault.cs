@@ -1,3 +1,4 @@
+using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Machine.Disk;
 using Lutra.Simulation.Machine.Scheduling;
 
@@ -35,9 +36,5 @@ internal sealed class SlowDiskFault(FaultContext context)
         });
     }
 
-    public override void Heal()
-    {
-        foreach (var node in Context.Cluster.Nodes)
-            node.Disk.LatencyMax = SimulatedDisk.DefaultLatency;
-    }
+    protected override void HealNode(SimulatedNode node) => node.Disk.LatencyMax = SimulatedDisk.DefaultLatency;
 }

@@ -18,17 +18,10 @@ internal sealed class SlowLinkFault(FaultContext context)
         var bytesPerMillisecond = (long)Random.LogUniform(1, 1000);
         var isOfAll = Random.Next(3) == 0;
         Context.Note(one, $"slow {(isOfAll ? "to and from all" : $"towards {other.Label}")} for {length.TotalSeconds:F2} s: {delay.TotalMilliseconds:F0} ms, {bytesPerMillisecond} KB/s");
-        if (!isOfAll)
-        {
+        if (isOfAll)
+            Context.Cluster.SlowLinks(one, length, delay, bytesPerMillisecond);
+        else
             Context.Network.Slow(one.Host, other.Host, length, delay, bytesPerMillisecond);
-            return;
-        }
-
-        foreach (var node in Context.Cluster.Nodes.Where(node => node != one))
-        {
-            Context.Network.Slow(one.Host, node.Host, length, delay, bytesPerMillisecond);
-            Context.Network.Slow(node.Host, one.Host, length, delay, bytesPerMillisecond);
-        }
     }
 
     public override void Heal() => Context.Network.ClearSlowness();

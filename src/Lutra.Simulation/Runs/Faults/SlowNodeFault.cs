@@ -41,12 +41,9 @@ internal sealed class SlowNodeFault(FaultContext context)
         });
     }
 
-    public override void Heal()
+    protected override void HealNode(SimulatedNode node)
     {
-        foreach (var node in Context.Cluster.Nodes)
-        {
-            if (Context.Supervisor.IsMarkedSlow(node) && node.IsPaused)
-                node.Resume();
-        }
+        if (Context.Supervisor.IsMarkedSlow(node) && node.IsPaused)
+            node.Resume();
     }
 }

@@ -39,11 +39,7 @@ internal sealed class SplitChangeFault(FaultContext context) : Fault(context, Ti
                 Context.Network.CutBoth(one.Host, other.Host);
         }
 
-        Context.Scheduler.After(length, () =>
-        {
-            if (!Context.IsOver)
-                Context.Network.HealAll();
-        });
+        Context.Later(length, Context.Network.HealAll);
 
         string Hosts(bool withLeader) => string.Join(' ', sides[withLeader].Select(node => node.Label));
     }

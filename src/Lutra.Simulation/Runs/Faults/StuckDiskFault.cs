@@ -1,3 +1,4 @@
+using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Machine.Scheduling;
 
 namespace Lutra.Simulation.Runs.Faults;
@@ -19,9 +20,5 @@ internal sealed class StuckDiskFault(FaultContext context)
         Context.Scheduler.After(length, () => disk.Faults.StallSyncs = false);
     }
 
-    public override void Heal()
-    {
-        foreach (var node in Context.Cluster.Nodes)
-            node.Disk.Faults.StallSyncs = false;
-    }
+    protected override void HealNode(SimulatedNode node) => node.Disk.Faults.StallSyncs = false;
 }

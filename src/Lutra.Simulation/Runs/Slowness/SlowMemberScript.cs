@@ -21,14 +21,8 @@ internal static class SlowMemberScript
     }
 
     /// <summary>Adds <paramref name="delay"/> to both directions of all links of a node.</summary>
-    public static void DelayLinks(this SimulatedCluster cluster, SimulatedNode node, TimeSpan delay)
-    {
-        foreach (var other in cluster.Nodes.Where(other => other != node))
-        {
-            cluster.Network.Slow(node.Host, other.Host, TimeSpan.FromDays(1), delay, bytesPerMillisecond: 1_000_000);
-            cluster.Network.Slow(other.Host, node.Host, TimeSpan.FromDays(1), delay, bytesPerMillisecond: 1_000_000);
-        }
-    }
+    public static void DelayLinks(this SimulatedCluster cluster, SimulatedNode node, TimeSpan delay) =>
+        cluster.SlowLinks(node, TimeSpan.FromDays(1), delay, bytesPerMillisecond: 1_000_000);
 
     /// <summary>From now on the node stops for <paramref name="pause"/>, runs for a quarter of that, and so on.</summary>
     public static void Starve(this SimulatedCluster cluster, SimulatedNode node, TimeSpan pause)
