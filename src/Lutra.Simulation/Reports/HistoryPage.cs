@@ -1,5 +1,6 @@
 using System.Text;
-using System.Text.Json;
+using System.Text.Json.Nodes;
+using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Recording;
 using Lutra.Simulation.Runs;
 
@@ -20,7 +21,8 @@ internal static class HistoryPage
     public static string Of(RunReport report, RunRecording recording)
     {
         // The writer escapes everything that could end the script element.
-        return Part("html").Replace(StylePlace, Part("css"), StringComparison.Ordinal).Replace(Place, Encoding.UTF8.GetString(DataOf(report, recording)), StringComparison.Ordinal);
+        return Part("html").Replace(StylePlace, Part("css"), StringComparison.Ordinal)
+            .Replace(Place, DataOf(report, recording).ToJsonString(), StringComparison.Ordinal);
     }
 
     private static string Part(string kind)
@@ -31,32 +33,24 @@ internal static class HistoryPage
         return reader.ReadToEnd();
     }
 
-    private static byte[] DataOf(RunReport report, RunRecording recording)
+    private static JsonObject DataOf(RunReport report, RunRecording recording) => new()
     {
-        using var buffer = new MemoryStream();
-        using (var json = new Utf8JsonWriter(buffer))
-        {
-            json.WriteStartObject();
-            json.WriteString("seed", $"{report.Scenario.Seed}");
-            json.WriteString("violation", report.Violation ?? "no violation");
-            json.WriteString("repro", report.Scenario.ReproLine);
-            json.WriteNumber("end", Millis(recording.End));
-            WriteList(json, "facts", FactsOf(report), (writer, fact) => WriteTexts(writer, fact.Name, fact.Value));
-            WriteList(json, "nodes", recording.Nodes, (writer, node) => writer.WriteStringValue(node));
-            WriteList(json, "hosts", recording.LabelOfHost, (writer, host) => WriteTexts(writer, host.Key, host.Value));
-            WriteList(json, "spells", recording.Periods, WriteSpell);
-            WriteList(json, "events", report.Timeline, (writer, entry) => WriteEvent(writer, entry.At, entry.Node, entry.Text));
-            WriteList(json, "told", report.LogLines.OrderBy(entry => entry.At), (writer, entry) => WriteEvent(writer, entry.At, entry.Node, entry.Text));
-            WriteList(json, "messages", recording.Messages, WriteMessage);
-            WriteList(json, "requests", recording.Requests, WriteRequest);
-            WriteList(json, "states", recording.States, (writer, state) => writer.WriteStringValue(state));
-            WriteList(json, "misfit", recording.Unexplained is { } unexplained ? [unexplained] : Array.Empty<OperationId>(), WritePlace);
-            WriteList(json, "longest", recording.LongestOrder, WritePlace);
-            json.WriteEndObject();
-        }
-
-        return buffer.ToArray();
-    }
+        ["seed"] = $"{report.Scenario.Seed}",
+        ["violation"] = report.Violation ?? "no violation",
+        ["repro"] = report.Scenario.ReproLine,
+        ["end"] = Millis(recording.End),
+        ["facts"] = ListOf(FactsOf(report), fact => new JsonArray(fact.Name, fact.Value)),
+        ["nodes"] = ListOf(recording.Nodes, node => node),
+        ["hosts"] = ListOf(recording.LabelOfHost, host => new JsonArray(host.Key, host.Value)),
+        ["spells"] = ListOf(recording.Periods, period => new JsonArray(Millis(period.From), period.Node, period.Text, period.Term)),
+        ["events"] = ListOf(report.Timeline, EventRow),
+        ["told"] = ListOf(report.LogLines.OrderBy(entry => entry.At), EventRow),
+        ["messages"] = ListOf(recording.Messages, MessageRow),
+        ["requests"] = ListOf(recording.Requests, RequestRow),
+        ["states"] = ListOf(recording.States, state => state),
+        ["misfit"] = ListOf(recording.Unexplained is { } unexplained ? [unexplained] : Array.Empty<OperationId>(), PlaceRow),
+        ["longest"] = ListOf(recording.LongestOrder, PlaceRow),
+    };
 
     private static IEnumerable<(string Name, string Value)> FactsOf(RunReport report)
     {
@@ -70,81 +64,17 @@ internal static class HistoryPage
         yield return ("requests", $"{report.RequestsDone} done, {report.RequestsUnknown} unknown");
     }
 
-    private static void WriteList<T>(Utf8JsonWriter json, string name, IEnumerable<T> items, Action<Utf8JsonWriter, T> write)
-    {
-        json.WriteStartArray(name);
-        foreach (var item in items)
-            write(json, item);
-        json.WriteEndArray();
-    }
+    private static JsonArray ListOf<T>(IEnumerable<T> items, Func<T, JsonNode?> json) => new([.. items.Select(json)]);
 
-    private static void WriteTexts(Utf8JsonWriter json, string one, string other)
-    {
-        json.WriteStartArray();
-        json.WriteStringValue(one);
-        json.WriteStringValue(other);
-        json.WriteEndArray();
-    }
+    private static JsonArray EventRow(TimelineEntry entry) => new(Millis(entry.At), entry.Node, entry.Text);
 
-    private static void WriteSpell(Utf8JsonWriter json, NodePeriod period)
-    {
-        json.WriteStartArray();
-        json.WriteNumberValue(Millis(period.From));
-        json.WriteStringValue(period.Node);
-        json.WriteStringValue(period.Text);
-        json.WriteNumberValue(period.Term);
-        json.WriteEndArray();
-    }
+    private static JsonArray MessageRow(RecordedMessage message) =>
+        new(Millis(message.Sent), Millis(message.Arrived), message.From, message.To, message.Text, message.IsOfConsensus);
 
-    private static void WriteEvent(Utf8JsonWriter json, TimeSpan at, string node, string what)
-    {
-        json.WriteStartArray();
-        json.WriteNumberValue(Millis(at));
-        json.WriteStringValue(node);
-        json.WriteStringValue(what);
-        json.WriteEndArray();
-    }
+    private static JsonArray RequestRow(RecordedRequest request) => new(
+        request.Client, request.Node, Millis(request.Invoked), Millis(request.Ended), (int)request.Outcome, request.Text, request.Answer);
 
-    private static void WriteMessage(Utf8JsonWriter json, RecordedMessage message)
-    {
-        json.WriteStartArray();
-        json.WriteNumberValue(Millis(message.Sent));
-        WriteTime(json, message.Arrived);
-        json.WriteStringValue(message.From);
-        json.WriteStringValue(message.To);
-        json.WriteStringValue(message.Text);
-        json.WriteBooleanValue(message.IsOfConsensus);
-        json.WriteEndArray();
-    }
+    private static JsonArray PlaceRow(OperationId place) => new(place.Client, Millis(place.Invoked));
 
-    private static void WriteRequest(Utf8JsonWriter json, RecordedRequest request)
-    {
-        json.WriteStartArray();
-        json.WriteStringValue(request.Client);
-        json.WriteStringValue(request.Node);
-        json.WriteNumberValue(Millis(request.Invoked));
-        WriteTime(json, request.Ended);
-        json.WriteNumberValue((int)request.Outcome);
-        json.WriteStringValue(request.Text);
-        json.WriteStringValue(request.Answer);
-        json.WriteEndArray();
-    }
-
-    private static void WritePlace(Utf8JsonWriter json, OperationId place)
-    {
-        json.WriteStartArray();
-        json.WriteStringValue(place.Client);
-        json.WriteNumberValue(Millis(place.Invoked));
-        json.WriteEndArray();
-    }
-
-    private static void WriteTime(Utf8JsonWriter json, TimeSpan? time)
-    {
-        if (time is { } known)
-            json.WriteNumberValue(Millis(known));
-        else
-            json.WriteNullValue();
-    }
-
-    private static double Millis(TimeSpan time) => Math.Round(time.TotalMilliseconds, Decimals);
+    private static double? Millis(TimeSpan? time) => time is { } known ? Math.Round(known.TotalMilliseconds, Decimals) : null;
 }
