@@ -1,12 +1,12 @@
 namespace Lutra.Simulation.Checking;
 
 /// <summary>The calls and responses of a history in order of time. Operations can be removed from the list and put back.</summary>
-internal sealed class HistoryEvents<TOperation>
+internal sealed class HistoryEvents
 {
     private readonly Event head = new(-1, isCall: false);
     private readonly (Event Call, Event? Answer)[] byOperation;
 
-    public HistoryEvents(IReadOnlyList<TimedOperation<TOperation>> history)
+    public HistoryEvents(IReadOnlyList<TimedOperation> history)
     {
         byOperation = new (Event, Event?)[history.Count];
         List<(long Time, int Kind, int Operation)> order = [];

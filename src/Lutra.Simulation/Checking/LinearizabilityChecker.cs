@@ -1,23 +1,22 @@
 namespace Lutra.Simulation.Checking;
 
 /// <summary>
-/// Searches for an order of a history that a sequential model could have produced (Wing and Gong, "Testing and Verifying Concurrent
-/// Objects"). It remembers which sets of operations led to which states (Lowe, "Testing for Linearizability"), so that it searches nothing
-/// twice.
+/// Searches for an order of a history that a <see cref="RegisterModel"/> could have produced (Wing and Gong, "Testing and Verifying
+/// Concurrent Objects"). It remembers which sets of operations led to which states (Lowe, "Testing for Linearizability"), so that it
+/// searches nothing twice.
 /// </summary>
 /// <param name="stepsMax">The search gives up after this many operations.</param>
-internal sealed class LinearizabilityChecker<TState, TOperation>(ISequentialModel<TState, TOperation> model, long stepsMax = 50_000_000)
-    where TState : IEquatable<TState>
+internal sealed class LinearizabilityChecker(long stepsMax = 50_000_000)
 {
-    public Verdict Check(IReadOnlyList<TimedOperation<TOperation>> history)
+    public Verdict Check(IReadOnlyList<TimedOperation> history)
     {
         ArgumentNullException.ThrowIfNull(history);
-        var events = new HistoryEvents<TOperation>(history);
+        var events = new HistoryEvents(history);
         var known = history.Count(operation => !operation.IsUnknown);
         var done = new OperationSet(history.Count);
-        var visited = new HashSet<(OperationSet Done, TState State)>();
-        var path = new Stack<(int Operation, TState Before)>();
-        var state = model.Initial;
+        var visited = new HashSet<(OperationSet Done, RegisterState State)>();
+        var path = new Stack<(int Operation, RegisterState Before)>();
+        var state = RegisterModel.Initial;
         var doneKnown = 0;
         int[] longest = [];
         int? unexplained = null;
@@ -29,7 +28,8 @@ internal sealed class LinearizabilityChecker<TState, TOperation>(ISequentialMode
                 if (++steps > stepsMax)
                     return new Verdict(VerdictKind.Undecided, longest, null);
                 var operation = history[call.Operation];
-                if (model.TryApply(state, operation.Operation, operation.IsUnknown, out var next) && visited.Add((done.With(call.Operation), next)))
+                if (RegisterModel.TryApply(state, operation.Operation, operation.IsUnknown, out var next)
+                    && visited.Add((done.With(call.Operation), next)))
                 {
                     path.Push((call.Operation, state));
                     done = done.With(call.Operation);

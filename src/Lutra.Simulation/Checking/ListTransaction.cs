@@ -7,7 +7,7 @@ namespace Lutra.Simulation.Checking;
 /// </summary>
 /// <param name="Client">The client, for reports.</param>
 /// <param name="Invoked">The time of the request, in any unit.</param>
-/// <param name="Returned">The time of the response; <see cref="TimedOperation{TOperation}.Never"/> if the outcome is unknown.</param>
+/// <param name="Returned">The time of the response; <see cref="TimedOperation.Never"/> if the outcome is unknown.</param>
 internal sealed record ListTransaction(int Client, long Invoked, long Returned, ImmutableArray<ListAppend> Appends, ImmutableArray<ListRead> Reads)
 {
     public bool IsUnknown => Returned == long.MaxValue;

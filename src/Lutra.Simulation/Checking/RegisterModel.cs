@@ -21,11 +21,15 @@ internal readonly record struct RegisterOperation(RegisterCall Call, string? Val
 internal readonly record struct RegisterState(string? Value);
 
 /// <summary>A model of one key: a register that may be empty.</summary>
-internal sealed class RegisterModel : ISequentialModel<RegisterState, RegisterOperation>
+internal static class RegisterModel
 {
-    public RegisterState Initial => default;
+    public static RegisterState Initial => default;
 
-    public bool TryApply(RegisterState state, RegisterOperation operation, bool isUnknown, out RegisterState next)
+    /// <summary>
+    /// Returns the state after <paramref name="operation"/>, or false if its response is impossible in this state. An unknown response fits
+    /// every state.
+    /// </summary>
+    public static bool TryApply(RegisterState state, RegisterOperation operation, bool isUnknown, out RegisterState next)
     {
         next = state;
         switch (operation.Call)

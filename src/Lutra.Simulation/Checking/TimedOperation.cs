@@ -5,7 +5,7 @@ namespace Lutra.Simulation.Checking;
 /// <param name="Invoked">The time of the request, in any unit.</param>
 /// <param name="Returned">The time of the response, at or after <paramref name="Invoked"/>; equal times overlap. <see cref="Never"/> if the
 /// outcome is unknown: the operation may take effect at any time after the request, or never.</param>
-internal sealed record TimedOperation<TOperation>(int Client, long Invoked, long Returned, TOperation Operation)
+internal sealed record TimedOperation(int Client, long Invoked, long Returned, RegisterOperation Operation)
 {
     public const long Never = long.MaxValue;
 

@@ -9,14 +9,14 @@ namespace Lutra.Simulation.Workloads;
 /// <summary>Makes one request at a time, on any register through any running node. Each ends with a response or as unknown.</summary>
 /// <param name="record">Records an operation on a register. Returns false if that register has enough.</param>
 internal sealed class RegisterClient(
-    WorkloadContext context, int number, int registers, Func<int, TimedOperation<RegisterOperation>?, bool> record)
+    WorkloadContext context, int number, int registers, Func<int, TimedOperation?, bool> record)
     : WorkloadClient(context, $"register client {number}")
 {
     private int written;
     private string? lastSeen;
 
     /// <summary>The unanswered request; null: none. If the run ends now, its outcome is unknown.</summary>
-    public (int Register, TimedOperation<RegisterOperation> Operation)? UnderWay { get; private set; }
+    public (int Register, TimedOperation Operation)? UnderWay { get; private set; }
 
     /// <summary>Reads every register through each of <paramref name="nodes"/> in turn.</summary>
     public override void ReadBack(IReadOnlyList<SimulatedNode> nodes) => ThroughEach(nodes, (node, then) => ReadFrom(node, 0, then));
@@ -61,7 +61,7 @@ internal sealed class RegisterClient(
     private void Request(SimulatedNode node, int register, RegisterOperation operation, Action then)
     {
         var invoked = Now.Ticks;
-        UnderWay = (register, new(number, invoked, TimedOperation<RegisterOperation>.Never, operation));
+        UnderWay = (register, new(number, invoked, TimedOperation.Never, operation));
         var ended = ExpectResponse(TimeoutFor(node), response =>
         {
             UnderWay = null;
@@ -94,7 +94,7 @@ internal sealed class RegisterClient(
         for (var register = 0; register < registers; register++)
         {
             var value = values.GetValueOrDefault(Encoding.UTF8.GetString(RegisterWorkload.KeyOf(register)));
-            record(register, new TimedOperation<RegisterOperation>(number, invoked, Now.Ticks, new RegisterOperation(RegisterCall.Get, value)));
+            record(register, new TimedOperation(number, invoked, Now.Ticks, new RegisterOperation(RegisterCall.Get, value)));
         }
     }
 
@@ -123,7 +123,7 @@ internal sealed class RegisterClient(
             TransactionResult transaction => asked with { Succeeded = transaction.Succeeded },
             _ => asked,
         };
-        var returned = response.IsUnknown ? TimedOperation<RegisterOperation>.Never : Now.Ticks;
-        record(register, new TimedOperation<RegisterOperation>(number, invoked, returned, answered));
+        var returned = response.IsUnknown ? TimedOperation.Never : Now.Ticks;
+        record(register, new TimedOperation(number, invoked, returned, answered));
     }
 }

@@ -3,7 +3,7 @@ using System.Text;
 using Lutra.Simulation.Checking;
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Recording;
-using RegisterHistory = System.Collections.Generic.List<Lutra.Simulation.Checking.TimedOperation<Lutra.Simulation.Checking.RegisterOperation>>;
+using RegisterHistory = System.Collections.Generic.List<Lutra.Simulation.Checking.TimedOperation>;
 
 namespace Lutra.Simulation.Workloads;
 
@@ -53,7 +53,7 @@ internal sealed class RegisterWorkload : Workload
                     history.Add(open.Operation);
             }
 
-            var verdict = new LinearizabilityChecker<RegisterState, RegisterOperation>(new RegisterModel()).Check(history);
+            var verdict = new LinearizabilityChecker().Check(history);
             Histories++;
             if (verdict.Kind == VerdictKind.Undecided)
                 Undecided++;
@@ -79,9 +79,9 @@ internal sealed class RegisterWorkload : Workload
         _ => $"the change from {operation.Expected ?? "nothing"} to {operation.Value}, which {(operation.Succeeded ? "succeeded" : "failed")}",
     };
 
-    private static OperationId PlaceOf(TimedOperation<RegisterOperation> operation) => new(NameOf(operation.Client), new TimeSpan(operation.Invoked));
+    private static OperationId PlaceOf(TimedOperation operation) => new(NameOf(operation.Client), new TimeSpan(operation.Invoked));
 
-    private bool Record(int register, TimedOperation<RegisterOperation>? operation)
+    private bool Record(int register, TimedOperation? operation)
     {
         if (operation is not null)
             histories[register].Add(operation);

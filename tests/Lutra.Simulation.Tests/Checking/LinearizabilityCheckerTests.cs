@@ -1,5 +1,5 @@
 using Lutra.Simulation.Checking;
-using History = System.Collections.Generic.List<Lutra.Simulation.Checking.TimedOperation<Lutra.Simulation.Checking.RegisterOperation>>;
+using History = System.Collections.Generic.List<Lutra.Simulation.Checking.TimedOperation>;
 
 namespace Lutra.Simulation.Tests.Checking;
 
@@ -8,8 +8,6 @@ namespace Lutra.Simulation.Tests.Checking;
 /// </summary>
 public sealed class LinearizabilityCheckerTests
 {
-    private static readonly RegisterModel Model = new();
-
     [Fact]
     public void Two_hundred_legal_histories_are_accepted()
     {
@@ -69,7 +67,7 @@ public sealed class LinearizabilityCheckerTests
     {
         History history =
         [
-            new(1, 0, TimedOperation<RegisterOperation>.Never, new(RegisterCall.Put, "maybe")),
+            new(1, 0, TimedOperation.Never, new(RegisterCall.Put, "maybe")),
             new(2, 10, 11, new(RegisterCall.Get)),
             new(2, 20, 21, new(RegisterCall.Get, "maybe")),
         ];
@@ -84,16 +82,16 @@ public sealed class LinearizabilityCheckerTests
     public void A_budget_that_ends_is_no_success()
     {
         var history = Legal(new Random(1), 200);
-        Assert.Equal(VerdictKind.Undecided, new LinearizabilityChecker<RegisterState, RegisterOperation>(Model, stepsMax: 10).Check(history).Kind);
+        Assert.Equal(VerdictKind.Undecided, new LinearizabilityChecker(stepsMax: 10).Check(history).Kind);
     }
 
-    private static Verdict Check(History history) => new LinearizabilityChecker<RegisterState, RegisterOperation>(Model).Check(history);
+    private static Verdict Check(History history) => new LinearizabilityChecker().Check(history);
 
     /// <summary>Operations take effect one after another. Each begins a little before that and ends a little after.</summary>
     private static History Legal(Random random, int operations)
     {
         History history = [];
-        var state = Model.Initial;
+        var state = RegisterModel.Initial;
         var free = new long[8];
         for (var at = 0; at < operations; at++)
         {
@@ -112,11 +110,11 @@ public sealed class LinearizabilityCheckerTests
             };
             var isUnknown = random.Next(20) == 0;
             var invoked = Math.Max(free[client] + 1, moment - random.Next(400));
-            var returned = isUnknown ? TimedOperation<RegisterOperation>.Never : moment + random.Next(400);
+            var returned = isUnknown ? TimedOperation.Never : moment + random.Next(400);
             free[client] = returned;
             history.Add(new(client, invoked, returned, operation));
             if (!isUnknown || random.Next(2) == 0)
-                Assert.True(Model.TryApply(state, operation, isUnknown, out state));
+                Assert.True(RegisterModel.TryApply(state, operation, isUnknown, out state));
         }
 
         return history;
@@ -131,7 +129,7 @@ public sealed class LinearizabilityCheckerTests
             var operation = Draw(random, $"{random.Next(3)}");
             if (operation.Call == RegisterCall.Get)
                 operation = operation with { Value = random.Next(4) is var number and < 3 ? $"{number}" : null };
-            history.Add(new(left, invoked, random.Next(6) == 0 ? TimedOperation<RegisterOperation>.Never : invoked + random.Next(12), operation));
+            history.Add(new(left, invoked, random.Next(6) == 0 ? TimedOperation.Never : invoked + random.Next(12), operation));
         }
 
         return history;
@@ -145,7 +143,7 @@ public sealed class LinearizabilityCheckerTests
         _ => new(RegisterCall.Get),
     };
 
-    private static bool ByAllOrders(History history) => Orders(history, [], Model.Initial);
+    private static bool ByAllOrders(History history) => Orders(history, [], RegisterModel.Initial);
 
     private static bool Orders(History history, List<int> taken, RegisterState state)
     {
@@ -156,7 +154,7 @@ public sealed class LinearizabilityCheckerTests
             // No missing operation may have ended before this one began.
             if (taken.Contains(at)
                 || history.Where((other, place) => place != at && !taken.Contains(place) && other.Returned < history[at].Invoked).Any()
-                || !Model.TryApply(state, history[at].Operation, history[at].IsUnknown, out var next))
+                || !RegisterModel.TryApply(state, history[at].Operation, history[at].IsUnknown, out var next))
                 continue;
             if (Orders(history, [.. taken, at], next))
                 return true;

@@ -64,11 +64,11 @@ internal sealed class MachineCaller(IReadOnlyList<LutraClient> nodes, int number
         void RecordUnknown()
         {
             unknown++;
-            Record(TimedOperation<RegisterOperation>.Never, asked);
+            Record(TimedOperation.Never, asked);
         }
 
         void Record(long returned, RegisterOperation operation) =>
-            book.Record(register, new TimedOperation<RegisterOperation>(Number, invoked, returned, operation));
+            book.Record(register, new TimedOperation(Number, invoked, returned, operation));
     }
 
     private static ValueTask<Copy> OpenAsync(LutraClient node, TimeSpan timeout) =>

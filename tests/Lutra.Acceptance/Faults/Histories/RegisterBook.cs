@@ -1,5 +1,5 @@
 using Lutra.Simulation.Checking;
-using RegisterHistory = System.Collections.Generic.List<Lutra.Simulation.Checking.TimedOperation<Lutra.Simulation.Checking.RegisterOperation>>;
+using RegisterHistory = System.Collections.Generic.List<Lutra.Simulation.Checking.TimedOperation>;
 
 namespace Lutra.Acceptance.Faults.Histories;
 
@@ -28,7 +28,7 @@ internal sealed class RegisterBook(int registers)
 
     public static string KeyOf(int register) => $"register/{register}";
 
-    public void Record(int register, TimedOperation<RegisterOperation> operation)
+    public void Record(int register, TimedOperation operation)
     {
         lock (gate)
         {
@@ -45,7 +45,7 @@ internal sealed class RegisterBook(int registers)
         for (var register = 0; register < histories.Count; register++)
         {
             var history = histories[register];
-            var verdict = new LinearizabilityChecker<RegisterState, RegisterOperation>(new RegisterModel(), StepsMax).Check(history);
+            var verdict = new LinearizabilityChecker(StepsMax).Check(history);
             Assert.True(verdict.Kind != VerdictKind.Undecided, $"{KeyOf(register)}: nobody knows whether its {history.Count} operations are linearizable.");
             if (verdict.Kind == VerdictKind.NotLinearizable)
                 Assert.Fail($"{KeyOf(register)} is not linearizable: {history[verdict.Unexplained!.Value]} fits nowhere in\n{string.Join('\n', history.OrderBy(each => each.Invoked))}");

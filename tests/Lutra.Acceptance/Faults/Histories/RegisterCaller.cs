@@ -32,9 +32,9 @@ internal sealed class RegisterCaller(IReadOnlyList<LutraClient> nodes, int numbe
 
         // Failed reads and writes that were certainly not done are left out.
         if (isUnknown && asked.Call != RegisterCall.Get)
-            book.Record(register, new TimedOperation<RegisterOperation>(Number, invoked, TimedOperation<RegisterOperation>.Never, asked));
+            book.Record(register, new TimedOperation(Number, invoked, TimedOperation.Never, asked));
         else if (answer is not null)
-            book.Record(register, new TimedOperation<RegisterOperation>(Number, invoked, Now, Answered(asked, answer)));
+            book.Record(register, new TimedOperation(Number, invoked, Now, Answered(asked, answer)));
     }
 
     private static async ValueTask<OperationResult> CallAsync(LutraClient node, string register, RegisterOperation asked)
