@@ -148,9 +148,4 @@ internal sealed class SimulatedDisk(SimulatedScheduler scheduler, string name)
 }
 
 /// <summary>A copy of a disk, including what is not synced. Immutable.</summary>
-internal sealed class SavedDisk
-{
-    internal SavedDisk(DiskImage image) => Image = image;
-
-    internal DiskImage Image { get; }
-}
+internal sealed record SavedDisk(DiskImage Image);

@@ -71,8 +71,11 @@ internal static class ListHistoryChecker
                     before.Add(writers[elements[^1]], reader, $"list {list}: {elements[^1]} was read");
                 if (elements.Length < order.Length)
                     before.Add(reader, writers[order[elements.Length]], $"list {list}: {order[elements.Length]} was not there yet");
-                else if (unread.TryGetValue(list, out var late))
-                    late.ForEach(writer => before.Add(reader, writer, $"list {list}: an append of it was not there yet"));
+                else
+                {
+                    foreach (var writer in unread[list])
+                        before.Add(reader, writer, $"list {list}: an append of it was not there yet");
+                }
             }
         }
 
@@ -82,22 +85,13 @@ internal static class ListHistoryChecker
     }
 
     // Acknowledged appends that nobody read come after everything that was read, or they are lost.
-    private static SortedDictionary<int, List<int>> UnreadOf(IReadOnlyList<ListTransaction> history, SortedDictionary<int, int[]> orders)
+    private static ILookup<int, int> UnreadOf(IReadOnlyList<ListTransaction> history, SortedDictionary<int, int[]> orders)
     {
         var read = orders.Values.SelectMany(order => order).ToHashSet();
-        var unread = new SortedDictionary<int, List<int>>();
-        for (var at = 0; at < history.Count; at++)
-        {
-            foreach (var (list, element) in history[at].Appends)
-            {
-                if (history[at].IsUnknown || read.Contains(element))
-                    continue;
-                if (!unread.TryGetValue(list, out var late))
-                    unread.Add(list, late = []);
-                late.Add(at);
-            }
-        }
-
-        return unread;
+        return history.Index()
+            .Where(each => !each.Item.IsUnknown)
+            .SelectMany(each => each.Item.Appends.Select(append => (append.List, append.Element, Writer: each.Index)))
+            .Where(append => !read.Contains(append.Element))
+            .ToLookup(append => append.List, append => append.Writer);
     }
 }

@@ -45,7 +45,7 @@ internal sealed class MessageShuffler(Random random, double loss, double duplica
             if (BasicKindOf(frame) is var kind && MayShuffle(kind) && only?.Invoke(kind, to) != false)
                 Shuffle(from, to, frame);
             else
-                Add(frame);
+                reworked.AddRange(frame);
         }
 
         return reworked.ToArray();
@@ -54,26 +54,20 @@ internal sealed class MessageShuffler(Random random, double loss, double duplica
     private void Shuffle(string from, string to, ReadOnlySpan<byte> frame)
     {
         if (random.NextDouble() >= loss)
-            Add(frame);
+            reworked.AddRange(frame);
         if (random.NextDouble() < duplicate)
-            Add(frame);
+            reworked.AddRange(frame);
         if (!held.TryGetValue((from, to), out var kept))
             held.Add((from, to), kept = []);
         if (kept.Count > 0 && random.NextDouble() < hold)
         {
             var again = random.Next(kept.Count);
-            Add(kept[again]);
+            reworked.AddRange(kept[again]);
             kept.RemoveAt(again);
         }
 
         if (kept.Count < HeldMax && random.NextDouble() < hold)
             kept.Add(frame.ToArray());
-    }
-
-    private void Add(ReadOnlySpan<byte> frame)
-    {
-        foreach (var each in frame)
-            reworked.Add(each);
     }
 
     private static bool IsWholeFrames(ReadOnlySpan<byte> bytes)

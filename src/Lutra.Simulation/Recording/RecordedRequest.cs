@@ -1,19 +1,11 @@
 namespace Lutra.Simulation.Recording;
 
 /// <summary>A client's request, drawn as a bar on a time axis.</summary>
-/// <param name="client">The client, such as "registers 3".</param>
-/// <param name="node">The label of the node.</param>
-/// <param name="what">The request.</param>
-internal sealed class RecordedRequest(string client, string node, string what, TimeSpan invoked)
+/// <param name="Client">The client, such as "registers 3".</param>
+/// <param name="Node">The label of the node.</param>
+/// <param name="Text">The request.</param>
+internal sealed record RecordedRequest(string Client, string Node, string Text, TimeSpan Invoked)
 {
-    public string Client => client;
-
-    public string Node => node;
-
-    public string Text => what;
-
-    public TimeSpan Invoked => invoked;
-
     /// <summary>Null if there was no response.</summary>
     public TimeSpan? Ended { get; private set; }
 

@@ -113,16 +113,8 @@ internal sealed class Membership(IReadOnlyList<SimulatedNode> founders)
 
             bool IsHalf(IReadOnlyCollection<NodeId> voters)
             {
-                var (all, count) = (0, 0);
-                foreach (var voter in voters)
-                {
-                    if (voter == gone)
-                        continue;
-                    all++;
-                    count += Counts(voter) ? 1 : 0;
-                }
-
-                return count - replacing > (all + joining) / 2;
+                var staying = voters.Where(voter => voter != gone).ToArray();
+                return staying.Count(Counts) - replacing > (staying.Length + joining) / 2;
             }
         }
 

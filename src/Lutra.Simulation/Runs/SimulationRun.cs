@@ -74,15 +74,10 @@ internal sealed class SimulationRun
     /// <summary>The scenario of a seed, with faults for this long.</summary>
     public static RunReport Run(ulong seed, TimeSpan? faultsFor = null) => Run(RandomScenario.Draw(seed, faultsFor));
 
-    public static RunReport Run(Scenario scenario)
+    /// <param name="recording">Records the run, which stays the same.</param>
+    public static RunReport Run(Scenario scenario, RunRecording? recording = null)
     {
         ArgumentNullException.ThrowIfNull(scenario);
-        return Run(scenario, recording: null);
-    }
-
-    /// <summary>The same run with a recording.</summary>
-    internal static RunReport Run(Scenario scenario, RunRecording? recording)
-    {
         var marks = MarkSheet.Begin();
         try
         {

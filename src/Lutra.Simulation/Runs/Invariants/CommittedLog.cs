@@ -56,16 +56,7 @@ internal sealed class CommittedLog
     }
 
     /// <summary>The committed configuration in force at <paramref name="index"/>; null for the initial one.</summary>
-    public Configuration? ConfigurationAt(LogIndex index)
-    {
-        for (var at = configurations.Count - 1; at >= 0; at--)
-        {
-            if (configurations[at].Index <= index)
-                return configurations[at].Configuration;
-        }
-
-        return null;
-    }
+    public Configuration? ConfigurationAt(LogIndex index) => configurations.FindLast(each => each.Index <= index).Configuration;
 
     private readonly record struct CommittedEntry(Term Term, EntryKind Kind, uint PayloadChecksum, Term CommittedIn);
 }
