@@ -21,7 +21,9 @@ internal sealed class Recovery
     private readonly SimulatedNode[] away;
     private readonly TimeSpan electionTimeout;
 
-    public Recovery(FaultContext context, IReadOnlyList<Workload> workloads, InvariantChecker watch, Func<Func<bool>, TimeSpan, bool> until, Action<string> violated)
+    public Recovery(
+        FaultContext context, IReadOnlyList<Workload> workloads, InvariantChecker watch, Func<Func<bool>, TimeSpan, bool> until,
+        Action<string> violated)
     {
         (this.context, this.workloads, this.watch, this.until, this.violated) = (context, workloads, watch, until, violated);
         context.Supervisor.Close();

@@ -104,7 +104,8 @@ internal sealed class OnceClient(WorkloadContext context, int client, Action<str
                 _ => times <= 1,
             };
             if (!isRight)
-                violated($"I13: the write of {KeyOf(number)} ended as {outcomes[number]} and was done {times} times (read on {label} at {Now})");
+                violated($"I13: the write of {KeyOf(number)} ended as {outcomes[number]} and was done {times} times "
+                    + $"(read on {label} at {Now})");
         }
     }
 

@@ -47,7 +47,8 @@ internal sealed class OverloadWorkload : Workload
     }
 
     // Requests to a process that is dead or paused do not end.
-    public override bool IsIdle => reading == 0 && writes.All(write => write.Response is not null || !write.Process.IsAlive || write.Process.IsPaused);
+    public override bool IsIdle =>
+        reading == 0 && writes.All(write => write.Response is not null || !write.Process.IsAlive || write.Process.IsPaused);
 
     public override long Done => writes.Count(write => write.Response is { IsDone: true });
 

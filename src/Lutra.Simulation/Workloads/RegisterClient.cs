@@ -69,10 +69,11 @@ internal sealed class RegisterClient(
             then();
         });
         var key = KeyRange.Single(RegisterWorkload.KeyOf(register));
+        var client = RegisterWorkload.NameOf(number);
         if (operation.Call == RegisterCall.Get)
-            node.Requests.Read(new RangeOperation(key), ended, RegisterWorkload.NameOf(number));
+            node.Requests.Read(new RangeOperation(key), ended, client);
         else
-            node.Requests.Write(new WriteCommand(ToOperation(operation, key)), idempotencyKey: null, ended, RegisterWorkload.NameOf(number));
+            node.Requests.Write(new WriteCommand(ToOperation(operation, key)), idempotencyKey: null, ended, client);
     }
 
     // One response shows all registers at one moment.

@@ -41,7 +41,8 @@ internal sealed class WatchWorkload : Workload
 
     public static byte[] KeyOf(int number) => [.. Prefix.Span, (byte)('0' + number)];
 
-    public override bool IsIdle => writing == 0 && watchers.All(watcher => watcher.IsCaughtUp) && partWatchers.All(watcher => watcher.IsCaughtUp);
+    public override bool IsIdle =>
+        writing == 0 && watchers.All(watcher => watcher.IsCaughtUp) && partWatchers.All(watcher => watcher.IsCaughtUp);
 
     public override long Done => done;
 
