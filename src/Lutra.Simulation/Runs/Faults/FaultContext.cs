@@ -29,7 +29,7 @@ internal sealed class FaultContext(SimulatedCluster cluster, Scenario scenario, 
 
     public SimulatedNode AnyNode(Random random) => cluster.Nodes[random.Next(cluster.Nodes.Count)];
 
-    /// <summary>A running node that is not paused, usually the leader; null if there is none.</summary>
+    /// <summary>A running node that is not paused, often the leader; null if there is none.</summary>
     public SimulatedNode? AnyRunning(Random random)
     {
         if (random.Next(3) == 0 && cluster.Leader is { IsPaused: false } leader)
