@@ -5,8 +5,8 @@ namespace Lutra.Node.Peers.Frames;
 
 /// <summary>
 /// AppendRequest: term, previous position, commit index, round, count of entries; for each entry its term, kind (u8) and payload. Indexes
-/// are implied, because entries follow the previous position without gaps. AppendAccepted: term, matched, round. AppendRejected: term,
-/// previous index, hint position, round. AppendWithOffer: the offer, then an AppendRequest. Varints unless noted.
+/// are implied, because entries follow the previous position without gaps. AppendWithOffer: the offer, then an AppendRequest.
+/// Varints unless noted.
 /// </summary>
 internal static class AppendCodec
 {
@@ -76,37 +76,5 @@ internal static class AppendCodec
         }
 
         return new AppendRequest(from, to, term, previous, entries, commit, round) { Offer = offer };
-    }
-
-    public static FrameKind Write(ByteWriter writer, AppendAccepted accepted)
-    {
-        writer.Term(accepted.Term);
-        writer.Index(accepted.Matched);
-        writer.Varint(accepted.Round);
-        return FrameKind.AppendAccepted;
-    }
-
-    public static AppendAccepted ReadAccepted(ref ByteReader reader, NodeId from, NodeId to)
-    {
-        var term = reader.Term();
-        var matched = reader.Index();
-        return new AppendAccepted(from, to, term, matched, reader.Varint());
-    }
-
-    public static FrameKind Write(ByteWriter writer, AppendRejected rejected)
-    {
-        writer.Term(rejected.Term);
-        writer.Index(rejected.Previous);
-        writer.Position(rejected.Hint);
-        writer.Varint(rejected.Round);
-        return FrameKind.AppendRejected;
-    }
-
-    public static AppendRejected ReadRejected(ref ByteReader reader, NodeId from, NodeId to)
-    {
-        var term = reader.Term();
-        var previous = reader.Index();
-        var hint = reader.Position();
-        return new AppendRejected(from, to, term, previous, hint, reader.Varint());
     }
 }

@@ -8,6 +8,7 @@ internal enum FrameKind : byte
     Ping = 3,
     Pong = 4,
 
+    // RaftCodec reads the kinds from here to HeartbeatReplyWithDurable.
     PreVoteRequest = 16,
     PreVoteReply = 17,
     VoteRequest = 18,

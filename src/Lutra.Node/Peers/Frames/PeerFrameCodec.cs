@@ -21,21 +21,8 @@ internal static class PeerFrameCodec
     {
         PeerFrame frame = kind switch
         {
-            FrameKind.PreVoteRequest => new RaftFrame(ElectionCodec.ReadPreVoteRequest(ref reader, from, to)),
-            FrameKind.PreVoteReply => new RaftFrame(ElectionCodec.ReadPreVoteReply(ref reader, from, to)),
-            FrameKind.VoteRequest => new RaftFrame(ElectionCodec.ReadVoteRequest(ref reader, from, to)),
-            FrameKind.VoteReply => new RaftFrame(ElectionCodec.ReadVoteReply(ref reader, from, to)),
-            FrameKind.TimeoutNow => new RaftFrame(ElectionCodec.ReadTimeoutNow(ref reader, from, to)),
-            FrameKind.AppendRequest => new RaftFrame(AppendCodec.ReadRequest(ref reader, from, to, hasOffer: false)),
-            FrameKind.AppendWithOffer => new RaftFrame(AppendCodec.ReadRequest(ref reader, from, to, hasOffer: true)),
-            FrameKind.AppendAccepted => new RaftFrame(AppendCodec.ReadAccepted(ref reader, from, to)),
-            FrameKind.AppendRejected => new RaftFrame(AppendCodec.ReadRejected(ref reader, from, to)),
-            FrameKind.Heartbeat => new RaftFrame(HeartbeatCodec.Read(ref reader, from, to)),
-            FrameKind.HeartbeatReply => new RaftFrame(HeartbeatCodec.ReadReply(ref reader, from, to, hasDurable: false)),
-            FrameKind.HeartbeatReplyWithDurable => new RaftFrame(HeartbeatCodec.ReadReply(ref reader, from, to, hasDurable: true)),
-            FrameKind.SnapshotOffer => new RaftFrame(TransferCodec.ReadOffer(ref reader, from, to)),
-            FrameKind.ReadIndexRequest => new RaftFrame(ReadIndexCodec.ReadRequest(ref reader, from, to)),
-            FrameKind.ReadIndexReply => new RaftFrame(ReadIndexCodec.ReadReply(ref reader, from, to)),
+            >= FrameKind.PreVoteRequest and <= FrameKind.HeartbeatReplyWithDurable =>
+                new RaftFrame(RaftCodec.Read(kind, ref reader, from, to)),
             FrameKind.Propose => ProposalCodec.ReadPropose(ref reader),
             FrameKind.ProposeReply => ProposalCodec.ReadReply(ref reader),
             FrameKind.Lease => LeaseFrameCodec.ReadQuestions(ref reader),
@@ -67,7 +54,7 @@ internal static class PeerFrameCodec
 
     private static FrameKind WriteBody(ByteWriter writer, PeerFrame frame) => frame switch
     {
-        RaftFrame raft => WriteMessage(writer, raft.Message),
+        RaftFrame raft => RaftCodec.Write(writer, raft.Message),
         ProposeFrame propose => ProposalCodec.Write(writer, propose),
         ProposeReplyFrame reply => ProposalCodec.Write(writer, reply),
         LeaseFrame lease => LeaseFrameCodec.Write(writer, lease),
@@ -91,23 +78,6 @@ internal static class PeerFrameCodec
         HashWantedFrame wanted => ComparisonCodec.Write(writer, wanted),
         HashFrame answer => ComparisonCodec.Write(writer, answer),
         DataDiffersFrame told => ComparisonCodec.Write(writer, told),
-    };
-
-    private static FrameKind WriteMessage(ByteWriter writer, Message message) => message switch
-    {
-        AppendRequest request => AppendCodec.Write(writer, request),
-        AppendAccepted accepted => AppendCodec.Write(writer, accepted),
-        AppendRejected rejected => AppendCodec.Write(writer, rejected),
-        Heartbeat heartbeat => HeartbeatCodec.Write(writer, heartbeat),
-        HeartbeatReply reply => HeartbeatCodec.Write(writer, reply),
-        ReadIndexRequest request => ReadIndexCodec.Write(writer, request),
-        ReadIndexReply reply => ReadIndexCodec.Write(writer, reply),
-        PreVoteRequest request => ElectionCodec.Write(writer, request),
-        PreVoteReply reply => ElectionCodec.Write(writer, reply),
-        VoteRequest request => ElectionCodec.Write(writer, request),
-        VoteReply reply => ElectionCodec.Write(writer, reply),
-        TimeoutNow now => ElectionCodec.Write(writer, now),
-        SnapshotOffer offer => TransferCodec.Write(writer, offer),
     };
 
     private static FrameKind WriteFlag(ByteWriter writer, FrameKind kind, bool flag)

@@ -6,9 +6,9 @@ using Lutra.Storage.Bytes;
 namespace Lutra.Node.Peers.Frames;
 
 /// <summary>
-/// SnapshotOffer: term, position, configuration as bytes. TransferBegin: transfer, term, position, configuration as bytes, count of files;
-/// for each its number, its length, its checksum (u32). TransferChunk: transfer, file, offset, bytes. TransferWanted: transfer, file,
-/// offset. TransferEnded: transfer, reason. StateWanted: transfer, log index, committed position. Varints unless noted.
+/// TransferBegin: transfer, term, position, configuration as bytes, count of files; for each its number, its length, its checksum (u32).
+/// TransferChunk: transfer, file, offset, bytes. TransferWanted: transfer, file, offset. TransferEnded: transfer, reason. StateWanted:
+/// transfer, log index, committed position. Varints unless noted.
 /// </summary>
 internal static class TransferCodec
 {
@@ -17,21 +17,6 @@ internal static class TransferCodec
 
     private const int FileBytesMin = 6;
     private const int ReasonBytesMax = 4 * 1024;
-
-    public static FrameKind Write(ByteWriter writer, SnapshotOffer offer)
-    {
-        writer.Term(offer.Term);
-        writer.Position(offer.Position);
-        writer.Configuration(offer.Configuration);
-        return FrameKind.SnapshotOffer;
-    }
-
-    public static SnapshotOffer ReadOffer(ref ByteReader reader, NodeId from, NodeId to)
-    {
-        var term = reader.Term();
-        var position = reader.Position();
-        return new SnapshotOffer(from, to, term, position, reader.Configuration());
-    }
 
     public static FrameKind Write(ByteWriter writer, TransferBeginFrame begin)
     {
