@@ -14,16 +14,14 @@ internal sealed class ScratchStore : IDisposable
 {
     private static readonly TableOptions Small = new(MemtableBytes: 8 * 1024 * 1024) { SpillBytes = 4 * 1024 * 1024 };
 
-    private readonly InlineScheduler scheduler = new();
-    private readonly TableStore tables;
-    private DiskException? failure;
+    private readonly InlineTables inline;
 
     /// <param name="files">Has the tables to begin with.</param>
     public ScratchStore(IFiles files)
     {
         var rule = new KeyspaceMergeRule();
-        tables = TableStore.Open(files, scheduler, Small, rule, new TableEvents(_ => { }, () => { }, fault => failure = fault, _ => { }));
-        Keyspace = KeyspaceStore.Open(tables, rule);
+        inline = new InlineTables(files, Small, rule);
+        Keyspace = KeyspaceStore.Open(inline.Tables, rule);
     }
 
     public KeyspaceStore Keyspace { get; }
@@ -31,20 +29,13 @@ internal sealed class ScratchStore : IDisposable
     public void Apply(in Entry entry)
     {
         while (Keyspace.TryApply(entry, wantResult: false) is null)
-            RunStages();
+            inline.RunStages();
         while (!Keyspace.TryPublish())
-            RunStages();
+            inline.RunStages();
         Keyspace.TakeLeaseChanges();
         Keyspace.TakeAuthEvents();
-        RunStages();
+        inline.RunStages();
     }
 
     public void Dispose() => Keyspace.Dispose();
-
-    private void RunStages()
-    {
-        scheduler.Run();
-        if ((failure ?? tables.WriteFailure) is { } fault)
-            throw fault;
-    }
 }

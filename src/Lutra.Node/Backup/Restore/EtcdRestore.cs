@@ -39,31 +39,20 @@ internal static class EtcdRestore
     private static (long Keys, long Leases, Revision Revision) Replay(
         IFile file, IFiles files, EtcdSnapshotContents contents, long? revisionJump, Action<double> progress)
     {
-        DiskException? failure = null;
-        var scheduler = new InlineScheduler();
-        var events = new TableEvents(_ => { }, () => { }, fault => failure = fault, _ => { });
-        using var tables = TableStore.Open(files, scheduler, new TableOptions(), new KeyspaceMergeRule(), events);
+        var inline = new InlineTables(files, new TableOptions(), new KeyspaceMergeRule());
+        using var tables = inline.Tables;
         // Any jump drops the history.
         using var replay = new EtcdReplay(contents, file, tables, revisionJump ?? 1) { AwaitsJump = revisionJump is null };
         while (replay.Step())
         {
-            Settle();
+            inline.RunStages();
             progress(CheckPart + (replay.Progress * (1 - CheckPart)));
         }
         tables.RequestFlush();
-        Settle();
+        inline.RunStages();
         if (tables.Durable != replay.Position)
             throw new DiskException(files.Location, "write", "the tables could not be flushed to disk");
         progress(1);
         return (replay.Keys, replay.Leases, replay.Revision);
-
-        void Settle()
-        {
-            scheduler.Run();
-
-            // Unlike a running node, a restore does not wait for disk space.
-            if ((failure ?? tables.WriteFailure) is { } fault)
-                throw fault;
-        }
     }
 }
