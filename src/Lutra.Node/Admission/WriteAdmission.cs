@@ -44,11 +44,9 @@ internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOp
         var loggedCaller = gate.AllowsCallers ? keyspace?.Auth.WithBoundGroups(caller) ?? caller : Caller.Nobody;
         var number = (ulong)Interlocked.Increment(ref lastNumber);
         var envelope = new CommandEnvelope(new ProposalId(origin, number), clock.WallMillis, idempotencyKey, loggedCaller);
-        if (CommandRules.Check(envelope, command, options.OperationsMax) is { } refused)
-            throw new LutraException(refused.Error, refused.Message);
+        Refusal.ThrowIf(CommandRules.Check(envelope, command, options.OperationsMax));
         var encoded = CommandCodec.Encode(envelope, command, gate.Level ?? 0, out var uncompressedBytes);
-        if (CommandRules.CheckSize(uncompressedBytes, commandBytesMax) is { } tooLarge)
-            throw new LutraException(tooLarge.Error, tooLarge.Message);
+        Refusal.ThrowIf(CommandRules.CheckSize(uncompressedBytes, commandBytesMax));
         gate.CheckSize(command, options.OperationsMax, uncompressedBytes, fitsSegment: encoded.Length <= segmentEntryBytesMax);
         if (loop.Replica is { Storage.CanBeRepaired: false } alone)
             RequireIntact(alone.Tables, alone.Keyspace, command, envelope);

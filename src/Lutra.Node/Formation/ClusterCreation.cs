@@ -1,5 +1,5 @@
-using System.Buffers.Binary;
 using Lutra.Keyspace.Model;
+using Lutra.Node.Formation.Identity;
 using Lutra.Node.Model;
 using Lutra.Node.Model.Options;
 using Lutra.Node.Peers.Messages;
@@ -171,10 +171,7 @@ internal sealed class ClusterCreation(FormationState state, Random random, Actio
         var ballot = new Ballot(1 + Math.Max(AcceptedBallot.Number, HighestAccepted.Number), Self);
         var ids = new SortedSet<ulong>();
         while (ids.Count < Resolved.Nodes.Length)
-        {
-            if (Draw() is var id and not 0)
-                ids.Add(id);
-        }
+            ids.Add(Draw());
 
         // A node without attributes may be of a release that cannot read them.
         var hasAttributes = Resolved.Nodes.All(node => node.Attributes.Length > 0)
@@ -191,10 +188,6 @@ internal sealed class ClusterCreation(FormationState state, Random random, Actio
         return new ClusterProposal(ballot, cluster, new Configuration(members, []));
     }
 
-    private ulong Draw()
-    {
-        Span<byte> bytes = stackalloc byte[sizeof(ulong)];
-        random.NextBytes(bytes);
-        return BinaryPrimitives.ReadUInt64LittleEndian(bytes);
-    }
+    /// <summary>64 random bits that are not all 0.</summary>
+    private ulong Draw() => IdentityFile.NewNodeId(random).Value;
 }

@@ -42,12 +42,8 @@ internal sealed class CallerUsers(RequestPath path) : ILutraUsers
         return new AuthStatus(auth.IsEnabled, auth.Revision);
     }
 
-    public async ValueTask<ImmutableArray<string>> UsersAsync(CancellationToken cancellationToken = default)
-    {
-        var auth = await CurrentAsync(cancellationToken).ConfigureAwait(false);
-        Refusal.ThrowIf(auth.CheckRoot(path.Caller));
-        return [.. auth.Users.Keys];
-    }
+    public async ValueTask<ImmutableArray<string>> UsersAsync(CancellationToken cancellationToken = default) =>
+        [.. (await AllAsync(revealsHashes: false, cancellationToken).ConfigureAwait(false)).Users.Keys];
 
     public async ValueTask<UserDescription> UserAsync(string name, CancellationToken cancellationToken = default)
     {
@@ -58,12 +54,8 @@ internal sealed class CallerUsers(RequestPath path) : ILutraUsers
             : throw new LutraException(LutraError.UserNotFound, $"User {name} does not exist.");
     }
 
-    public async ValueTask<ImmutableArray<string>> RolesAsync(CancellationToken cancellationToken = default)
-    {
-        var auth = await CurrentAsync(cancellationToken).ConfigureAwait(false);
-        Refusal.ThrowIf(auth.CheckRoot(path.Caller));
-        return [.. auth.Roles.Keys];
-    }
+    public async ValueTask<ImmutableArray<string>> RolesAsync(CancellationToken cancellationToken = default) =>
+        [.. (await AllAsync(revealsHashes: false, cancellationToken).ConfigureAwait(false)).Roles.Keys];
 
     // The role root has all permissions, whatever was granted to it.
     public async ValueTask<RoleDescription> RoleAsync(string name, CancellationToken cancellationToken = default)

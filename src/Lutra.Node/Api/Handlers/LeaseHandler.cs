@@ -85,22 +85,11 @@ internal sealed class LeaseHandler(
     public async ValueTask<RevokeLeaseResult> RevokeAsync(long lease, Caller caller, CancellationToken cancellationToken) =>
         (RevokeLeaseResult)await writes.Write(new RevokeLeaseCommand(lease), default, caller).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
 
-    public async ValueTask<LeaseStatus> KeepAliveAsync(long lease, CancellationToken cancellationToken)
-    {
-        if (await IsFollowerAsync(cancellationToken).ConfigureAwait(false))
-            return following.AnswerForLease(lease, renews: true);
-        var left = await AskAsync(new LeaseQuestion(lease, Renews: true), cancellationToken).ConfigureAwait(false);
-        following.RequireNoSuccessor();
-        return new LeaseStatus(lease, left.TtlSeconds, left.RemainingSeconds, []);
-    }
+    public ValueTask<LeaseStatus> KeepAliveAsync(long lease, CancellationToken cancellationToken) =>
+        AskAsync(new LeaseQuestion(lease, Renews: true), cancellationToken);
 
-    public async ValueTask<LeaseStatus> StatusAsync(long lease, CancellationToken cancellationToken)
-    {
-        if (await IsFollowerAsync(cancellationToken).ConfigureAwait(false))
-            return following.AnswerForLease(lease, renews: false);
-        var left = await AskAsync(new LeaseQuestion(lease, Renews: false), cancellationToken).ConfigureAwait(false);
-        return new LeaseStatus(lease, left.TtlSeconds, left.RemainingSeconds, []);
-    }
+    public ValueTask<LeaseStatus> StatusAsync(long lease, CancellationToken cancellationToken) =>
+        AskAsync(new LeaseQuestion(lease, Renews: false), cancellationToken);
 
     // This node may not have applied the takeover yet.
     private async ValueTask<bool> IsFollowerAsync(CancellationToken cancellationToken)
@@ -121,12 +110,18 @@ internal sealed class LeaseHandler(
 
     private static LutraError? ErrorOf(Task ended) => (ended.Exception?.InnerException as LutraException)?.Error;
 
-    private async ValueTask<LeaseAnswer> AskAsync(LeaseQuestion question, CancellationToken cancellationToken)
+    private async ValueTask<LeaseStatus> AskAsync(LeaseQuestion question, CancellationToken cancellationToken)
     {
+        if (await IsFollowerAsync(cancellationToken).ConfigureAwait(false))
+            return following.AnswerForLease(question.Lease, question.Renews);
         var asked = new AwaitedQuestion(question, clock.NowMillis + options.RequestTimeoutMillis, completions);
         loop.Post(asked);
         var answer = await asked.Answer.WaitAsync(cancellationToken).ConfigureAwait(false);
-        return answer.Error is { } error ? throw NodeRefusal.Of(loop, error, answer.Message ?? "") : answer;
+        if (answer.Error is { } error)
+            throw NodeRefusal.Of(loop, error, answer.Message ?? "");
+        if (question.Renews)
+            following.RequireNoSuccessor();
+        return new LeaseStatus(question.Lease, answer.TtlSeconds, answer.RemainingSeconds, []);
     }
 
     private sealed class AwaitedQuestion : ClientLeaseRequest, ICompletion
