@@ -53,10 +53,6 @@ internal sealed record Label : IComparable<Label>
         _ => string.CompareOrdinal(Text, other.Text),
     };
 
-    public bool Equals(Label? other) => other is not null && Text == other.Text;
-
-    public override int GetHashCode() => StringComparer.Ordinal.GetHashCode(Text);
-
     public override string ToString() => Text;
 
     private static string? Fault(string text)

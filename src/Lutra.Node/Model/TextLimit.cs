@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Unicode;
 
 namespace Lutra.Node.Model;
 
@@ -11,17 +12,7 @@ internal static class TextLimit
         if (Encoding.UTF8.GetMaxByteCount(text.Length) <= bytesMax || Encoding.UTF8.GetByteCount(text) <= bytesMax)
             return text;
 
-        var bytes = 0;
-        var length = 0;
-        foreach (var rune in text.EnumerateRunes())
-        {
-            if (bytes + rune.Utf8SequenceLength > bytesMax)
-                break;
-
-            bytes += rune.Utf8SequenceLength;
-            length += rune.Utf16SequenceLength;
-        }
-
+        Utf8.FromUtf16(text, new byte[bytesMax], out var length, out _);
         return text[..length];
     }
 }

@@ -28,28 +28,16 @@ internal sealed record PeerList(ImmutableArray<PeerEntry> Entries, PeerEntry? Ow
 /// Parses <c>--peers</c>. Entries are <c>id=host:port</c>, <c>host:port</c>, or an integer id. An id alone means this node's host, at
 /// a port that differs from this node's as the ids differ: for node 1 at localhost:3001, the entry 2 means localhost:3002.
 /// </summary>
-internal sealed class PeerListParser
+internal sealed class PeerListParser(OptionNames names, Label ownLabel, PeerAddress ownAddress, List<string> errors)
 {
     // More errors would only scroll away.
     private const int ErrorsMax = 20;
     // Every part is an entry or an error, so the rest of a longer text need not be split.
     private const int PartsMax = PeerList.EntriesMax + ErrorsMax + 1;
 
-    private readonly string source;
-    private readonly string idOption;
-    private readonly Label ownLabel;
-    private readonly PeerAddress ownAddress;
-    private readonly List<string> errors;
+    private readonly string source = names[OptionTable.Peers];
+    private readonly string idOption = names[OptionTable.Id];
     private readonly List<PeerEntry> entries = [];
-
-    private PeerListParser(OptionNames names, Label ownLabel, PeerAddress ownAddress, List<string> errors)
-    {
-        source = names[OptionTable.Peers];
-        idOption = names[OptionTable.Id];
-        this.ownLabel = ownLabel;
-        this.ownAddress = ownAddress;
-        this.errors = errors;
-    }
 
     /// <summary>
     /// Parses a list. Returns null after adding one line per error to <paramref name="errors"/>, with the value and its source.

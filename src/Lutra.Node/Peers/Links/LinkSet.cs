@@ -392,18 +392,6 @@ internal sealed class LinkSet(INetwork network, Hello hello, PeerOptions options
             link.Said = Own;
     }
 
-    private bool IsFull()
-    {
-        if (isClosed || links.Count >= options.ConnectionsMax)
-            return true;
-
-        var ungreeted = 0;
-        foreach (var link in links.Values)
-        {
-            if (link is { IsDialled: false, State: LinkState.AwaitingHello })
-                ungreeted++;
-        }
-
-        return ungreeted >= options.AwaitingHelloMax;
-    }
+    private bool IsFull() => isClosed || links.Count >= options.ConnectionsMax
+        || links.Values.Count(link => link is { IsDialled: false, State: LinkState.AwaitingHello }) >= options.AwaitingHelloMax;
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -13,8 +14,7 @@ namespace Lutra.Node.Platform.Network;
 /// <param name="pathPrefix">The path under which the peers' web servers host the node, such as "/lutra"; usually empty.</param>
 internal sealed class SocketNetwork(IPeerTls? tls = null, string pathPrefix = "") : INetwork, IDisposable
 {
-    private readonly Lock gate = new();
-    private readonly HashSet<IConnection> connections = [];
+    private readonly ConcurrentDictionary<IConnection, bool> connections = [];
     private readonly CancellationTokenSource stopping = new();
 
     /// <summary>Whether an address may be dialled without TLS although there is a certificate. Called from any thread.</summary>
@@ -52,10 +52,7 @@ internal sealed class SocketNetwork(IPeerTls? tls = null, string pathPrefix = ""
     /// <summary>Closes all connections; new ones can still be opened.</summary>
     public void CloseAll()
     {
-        IConnection[] open;
-        lock (gate)
-            open = [.. connections];
-        foreach (var connection in open)
+        foreach (var connection in connections.Keys)
             connection.Close();
     }
 
@@ -185,15 +182,10 @@ internal sealed class SocketNetwork(IPeerTls? tls = null, string pathPrefix = ""
 
     private void Add(IConnection connection)
     {
-        lock (gate)
-            connections.Add(connection);
+        connections[connection] = true;
         if (stopping.IsCancellationRequested)
             connection.Close();
     }
 
-    private void Remove(IConnection connection)
-    {
-        lock (gate)
-            connections.Remove(connection);
-    }
+    private void Remove(IConnection connection) => connections.TryRemove(connection, out _);
 }
