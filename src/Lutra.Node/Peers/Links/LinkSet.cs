@@ -20,7 +20,6 @@ internal sealed class LinkSet(INetwork network, Hello hello, PeerOptions options
     private readonly SortedDictionary<NodeId, ConnectedPeer> peers = [];
     private readonly PeerMetricsTable book = new(time);
     private readonly List<(string Reason, long AtMs)> logged = [];
-    private long accepted;
     private long rejected;
     private long timedOut;
     private bool isClosed;
@@ -38,7 +37,7 @@ internal sealed class LinkSet(INetwork network, Hello hello, PeerOptions options
     /// <summary>Connections closed because of invalid or unexpected frames.</summary>
     public long Malformed { get; set; }
 
-    public PeerCounters Counters => new(accepted, dialler.Attempts, rejected, Malformed, timedOut);
+    public PeerCounters Counters => new(dialler.Attempts, rejected, Malformed, timedOut);
 
     /// <summary>Ordered by node id.</summary>
     public IEnumerable<ConnectedPeer> Peers => peers.Values;
@@ -126,8 +125,6 @@ internal sealed class LinkSet(INetwork network, Hello hello, PeerOptions options
     public void Opened(PeerLink link, IConnection connection)
     {
         link.Attach(connection);
-        if (!link.IsDialled)
-            accepted++;
         if (link.State == LinkState.Closed || (!link.IsDialled && IsFull()))
         {
             link.State = LinkState.Closed;

@@ -24,9 +24,8 @@ internal sealed record PeerTraffic(
 }
 
 /// <summary>Counters over all connections of a node since its start.</summary>
-/// <param name="Accepted">Connections opened by others.</param>
 /// <param name="Dialled">Attempts by this node.</param>
 /// <param name="RejectedHandshakes">Connections closed because of a hello.</param>
 /// <param name="MalformedFrames">Connections closed because of invalid or unexpected frames.</param>
 /// <param name="TimedOut">Connections closed because the other end was silent.</param>
-internal sealed record PeerCounters(long Accepted, long Dialled, long RejectedHandshakes, long MalformedFrames, long TimedOut);
+internal sealed record PeerCounters(long Dialled, long RejectedHandshakes, long MalformedFrames, long TimedOut);

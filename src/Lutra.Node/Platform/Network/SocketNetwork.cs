@@ -11,8 +11,7 @@ namespace Lutra.Node.Platform.Network;
 
 /// <summary>Peer connections over TCP, dialled by this node or passed on by a listener or web server.</summary>
 /// <param name="tls">Null: no TLS.</param>
-/// <param name="pathPrefix">The path under which the peers' web servers host the node, such as "/lutra"; usually empty.</param>
-internal sealed class SocketNetwork(IPeerTls? tls = null, string pathPrefix = "") : INetwork, IDisposable
+internal sealed class SocketNetwork(IPeerTls? tls = null) : INetwork, IDisposable
 {
     private readonly ConcurrentDictionary<IConnection, bool> connections = [];
     private readonly CancellationTokenSource stopping = new();
@@ -155,7 +154,7 @@ internal sealed class SocketNetwork(IPeerTls? tls = null, string pathPrefix = ""
     {
         try
         {
-            stream.Write(UpgradeHandshake.Request(pathPrefix, address));
+            stream.Write(UpgradeHandshake.Request(prefix: "", address));
             stream.Flush();
             return UpgradeHandshake.ReadHead(stream);
         }
