@@ -8,15 +8,17 @@ internal static class BackupMetrics
     public static void Write(MetricsText text, NodeReport report)
     {
         var backup = report.Backup;
-        text.One("lutra_backup_enabled", MetricKind.Gauge, "1 if this node has a backup destination, otherwise 0.", Bit(backup is not null));
-        text.One("lutra_backup_restorable", MetricKind.Gauge, "1 if this node knows of a restorable point, otherwise 0.", Bit(backup?.IsRestorable));
+        text.Flag("lutra_backup_enabled", "1 if this node has a backup destination, otherwise 0.", backup is not null);
+        text.Flag("lutra_backup_restorable", "1 if this node knows of a restorable point, otherwise 0.", backup?.IsRestorable);
         text.One("lutra_backup_age_seconds", MetricKind.Gauge, "Age of the newest restorable point; without one, the time since the node started.", backup?.Age.TotalSeconds);
-        text.One("lutra_backup_failing", MetricKind.Gauge, "1 if the last attempt to use the destination failed, otherwise 0.", backup is null ? null : Bit(backup.Failure is not null));
+        text.Flag(
+            "lutra_backup_failing", "1 if the last attempt to use the destination failed, otherwise 0.",
+            backup is null ? null : backup.Failure is not null);
         text.One("lutra_backup_uploaded_bytes_total", MetricKind.Counter, "Bytes that this node has uploaded.", backup?.UploadedBytes);
-        text.One("lutra_backup_writer", MetricKind.Gauge, "1 if this node writes the backup, otherwise 0.", Bit(backup?.IsWriter));
-        text.One(
-            "lutra_backup_settings_differ", MetricKind.Gauge, "1 if the cluster has other backup settings than this node, otherwise 0.",
-            Bit(backup?.SettingsDiffer));
+        text.Flag("lutra_backup_writer", "1 if this node writes the backup, otherwise 0.", backup?.IsWriter);
+        text.Flag(
+            "lutra_backup_settings_differ", "1 if the cluster has other backup settings than this node, otherwise 0.",
+            backup?.SettingsDiffer);
 
         var surveyed = backup is { Oldest: not null } ? backup : null;
         text.One(
@@ -37,15 +39,13 @@ internal static class BackupMetrics
             "lutra_backup_verified_timestamp_seconds", MetricKind.Gauge,
             "Unix time of the last successful verification, or 0 if none; reported by the writer.",
             verified is null ? null : verified.Verified?.ToUnixTimeSeconds() ?? 0);
-        text.One(
-            "lutra_backup_verify_failed", MetricKind.Gauge,
+        text.Flag(
+            "lutra_backup_verify_failed",
             "1 if the last verification found damage that is not acknowledged, otherwise 0; reported by the writer.",
-            verified is null ? null : Bit(verified.VerifyFailure is not null));
-        text.One(
-            "lutra_backup_verify_interrupted", MetricKind.Gauge,
+            verified is null ? null : verified.VerifyFailure is not null);
+        text.Flag(
+            "lutra_backup_verify_interrupted",
             "1 if the last attempt to verify ended without a result, otherwise 0; reported by the writer.",
-            verified is null ? null : Bit(verified.VerifyInterruption is not null));
+            verified is null ? null : verified.VerifyInterruption is not null);
     }
-
-    private static double? Bit(bool? isSet) => isSet is null ? null : isSet.Value ? 1 : 0;
 }

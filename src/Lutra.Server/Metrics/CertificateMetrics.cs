@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Lutra.Tls;
 
 namespace Lutra.Server.Metrics;
@@ -21,6 +20,6 @@ internal static class CertificateMetrics
     private static IEnumerable<(string[], CertificateInUse)> Of(string use, IEnumerable<Credentials> credentials) =>
         from certificate in credentials.SelectMany(CertificateInUse.Of)
         where certificate.Kind != CertificateKind.OtherCa
-        group certificate by JsonNamingPolicy.SnakeCaseLower.ConvertName(certificate.Kind.ToString()) into kind
+        group certificate by MetricsText.NameOf(certificate.Kind) into kind
         select (new[] { "use", use, "kind", kind.Key }, kind.MinBy(one => one.End)!);
 }

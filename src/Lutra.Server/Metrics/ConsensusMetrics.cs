@@ -1,35 +1,28 @@
 using Lutra.Node.Model.Reports;
-using Lutra.Protocol.Cluster;
 
 namespace Lutra.Server.Metrics;
 
 /// <summary>Metrics about leader, term, log and peers. docs/reference/metrics.md describes each.</summary>
 internal static class ConsensusMetrics
 {
-    private static readonly (NodeRole Role, string Name)[] Roles =
-    [
-        (NodeRole.Waiting, RoleNames.Waiting), (NodeRole.Follower, RoleNames.Follower),
-        (NodeRole.PreCandidate, RoleNames.PreCandidate), (NodeRole.Candidate, RoleNames.Candidate),
-        (NodeRole.Leader, RoleNames.Leader), (NodeRole.Learner, RoleNames.Learner),
-    ];
-
     public static void Write(MetricsText text, NodeReport report)
     {
         var now = report.Consensus;
         text.Family("lutra_info", MetricKind.Gauge, "Always 1; the labels identify the node and its version.");
         text.Sample(1, "node", report.Label, "cluster", report.ClusterName, "version", report.Version);
-        text.One("lutra_loop_up", MetricKind.Gauge, "1 if the node's event loop responded to the scrape in time; 0 if it is stalled and its metrics are missing.", Flag(report.LoopAnswered));
+        text.Flag(
+            "lutra_loop_up", "1 if the node's event loop responded to the scrape in time; 0 if it is stalled and its metrics are missing.",
+            report.LoopAnswered);
         text.Family("lutra_role", MetricKind.Gauge, "1 for the role that the node has now, 0 for the others.");
         if (report.LoopAnswered)
         {
-            foreach (var (role, name) in Roles)
-                text.Sample(Flag((now?.Role ?? NodeRole.Waiting) == role), "role", name);
+            foreach (var role in Enum.GetValues<NodeRole>())
+                text.Sample(MetricsText.Bit((now?.Role ?? NodeRole.Waiting) == role), "role", MetricsText.NameOf(role));
         }
 
-        text.One("lutra_is_leader", MetricKind.Gauge,
-            "1 if this node is the leader, otherwise 0.", report.LoopAnswered ? Flag(now?.Role == NodeRole.Leader) : null);
-        text.One("lutra_has_leader", MetricKind.Gauge,
-            "1 if this node has a leader, otherwise 0.", report.LoopAnswered ? Flag(now is { HasLeader: true }) : null);
+        text.Flag(
+            "lutra_is_leader", "1 if this node is the leader, otherwise 0.", report.LoopAnswered ? now?.Role == NodeRole.Leader : null);
+        text.Flag("lutra_has_leader", "1 if this node has a leader, otherwise 0.", report.LoopAnswered ? now is { HasLeader: true } : null);
         text.One("lutra_term", MetricKind.Gauge, "The Raft term.", now?.Term);
         text.One("lutra_elections_total", MetricKind.Counter, "Elections started by this node.", now?.Campaigns);
         text.One("lutra_leader_changes_total", MetricKind.Counter, "Leader changes seen by this node.", report.LeaderChanges);
@@ -54,64 +47,42 @@ internal static class ConsensusMetrics
             text.Sample(now.Learners, "kind", "learner");
         }
 
-        text.One(
-            "lutra_out_of_space", MetricKind.Gauge, "1 if the disk is full or the quota is reached, otherwise 0.",
-            now is null ? null : Flag(now.OutOfSpace));
-        text.One(
-            "lutra_quota_reached", MetricKind.Gauge, "1 if the store has reached its quota, otherwise 0.",
-            now is null ? null : Flag(now.IsQuotaReached));
+        text.Flag("lutra_out_of_space", "1 if the disk is full or the quota is reached, otherwise 0.", now?.OutOfSpace);
+        text.Flag("lutra_quota_reached", "1 if the store has reached its quota, otherwise 0.", now?.IsQuotaReached);
         WritePeers(text, now);
         text.Family("lutra_member_slow", MetricKind.Gauge, "1 if the member is much slower than the others for this cause, otherwise 0.");
         foreach (var name in now?.Peers.Select(peer => peer.Label).Prepend(report.Label).Distinct() ?? [])
         {
             foreach (var cause in SlowMember.Causes)
-                text.Sample(Flag(now!.SlowMembers.Any(slow => slow.Name == name && slow.Cause == cause)), "member", name, "cause", cause);
+                text.Sample(now!.SlowMembers.Any(slow => slow.Name == name && slow.Cause == cause) ? 1 : 0, "member", name, "cause", cause);
         }
     }
 
     private static void WritePeers(MetricsText text, ConsensusReport? now)
     {
-        var peers = now?.Peers ?? [];
-        text.Family("lutra_peer_connected", MetricKind.Gauge, "1 if the peer is connected, otherwise 0.");
-        foreach (var peer in peers)
-            text.Sample(Flag(peer.IsConnected), "peer", peer.Label);
-        text.Family("lutra_peer_round_trip_seconds", MetricKind.Histogram, "Round-trip time to the peer.");
-        foreach (var peer in peers)
-        {
-            if (peer.RoundTrips is { } trips)
-                text.Sample(trips, "peer", peer.Label);
-        }
-
-        text.Family("lutra_peer_sent_bytes_total", MetricKind.Counter, "Bytes sent to the peer.");
-        foreach (var peer in peers)
-            text.Sample(peer.BytesSent, "peer", peer.Label);
-        text.Family("lutra_peer_received_bytes_total", MetricKind.Counter, "Bytes received from the peer.");
-        foreach (var peer in peers)
-            text.Sample(peer.BytesReceived, "peer", peer.Label);
-        text.Family("lutra_peer_queue_bytes", MetricKind.Gauge, "Bytes queued for the peer.");
-        foreach (var peer in peers)
-            text.Sample(peer.BytesQueued, "peer", peer.Label);
-        text.Family("lutra_peer_dropped_frames_total", MetricKind.Counter, "Messages dropped because the peer's send queue was full.");
-        foreach (var peer in peers)
-            text.Sample(peer.FramesDropped, "peer", peer.Label);
-        text.Family("lutra_peer_lag_entries", MetricKind.Gauge, "Log entries that the peer has not acknowledged; reported by the leader.");
-        foreach (var peer in peers)
-        {
-            if (peer.LagEntries is { } lag)
-                text.Sample(lag, "peer", peer.Label);
-        }
-
-        text.Family("lutra_peer_snapshot_remaining_bytes", MetricKind.Gauge, "Bytes of a snapshot that the peer has yet to receive.");
-        foreach (var peer in peers)
-            text.Sample(peer.Transfer is { } transfer ? transfer.TotalBytes - transfer.ReceivedBytes : 0, "peer", peer.Label);
-        text.Family("lutra_peer_snapshot_stalled_seconds", MetricKind.Gauge, "Time since the peer last acknowledged a part of its snapshot.");
-        foreach (var peer in peers)
-            text.Sample(peer.Transfer?.StalledFor.TotalSeconds ?? 0, "peer", peer.Label);
+        var peers = new MetricSeries<PeerReport>(text, now?.Peers ?? [], peer => ["peer", peer.Label]);
+        peers.Write(
+            "lutra_peer_connected", MetricKind.Gauge, "1 if the peer is connected, otherwise 0.",
+            peer => MetricsText.Bit(peer.IsConnected));
+        peers.WriteHistograms("lutra_peer_round_trip_seconds", "Round-trip time to the peer.", peer => peer.RoundTrips);
+        peers.Write("lutra_peer_sent_bytes_total", MetricKind.Counter, "Bytes sent to the peer.", peer => peer.BytesSent);
+        peers.Write("lutra_peer_received_bytes_total", MetricKind.Counter, "Bytes received from the peer.", peer => peer.BytesReceived);
+        peers.Write("lutra_peer_queue_bytes", MetricKind.Gauge, "Bytes queued for the peer.", peer => peer.BytesQueued);
+        peers.Write(
+            "lutra_peer_dropped_frames_total", MetricKind.Counter, "Messages dropped because the peer's send queue was full.",
+            peer => peer.FramesDropped);
+        peers.Write(
+            "lutra_peer_lag_entries", MetricKind.Gauge, "Log entries that the peer has not acknowledged; reported by the leader.",
+            peer => peer.LagEntries);
+        peers.Write(
+            "lutra_peer_snapshot_remaining_bytes", MetricKind.Gauge, "Bytes of a snapshot that the peer has yet to receive.",
+            peer => peer.Transfer is { } transfer ? transfer.TotalBytes - transfer.ReceivedBytes : 0);
+        peers.Write(
+            "lutra_peer_snapshot_stalled_seconds", MetricKind.Gauge, "Time since the peer last acknowledged a part of its snapshot.",
+            peer => peer.Transfer?.StalledFor.TotalSeconds ?? 0);
         text.One(
             "lutra_peer_handshakes_rejected_total", MetricKind.Counter, "Peer connections refused during the handshake.",
             now?.HandshakesRejected);
         text.One("lutra_peer_malformed_frames_total", MetricKind.Counter, "Peer connections closed because of a malformed frame.", now?.MalformedFrames);
     }
-
-    private static double Flag(bool holds) => holds ? 1 : 0;
 }

@@ -29,10 +29,13 @@ internal static class EtcdMetrics
     private static void WriteServer(MetricsText text, NodeReport report, NodeStanding? standing)
     {
         var now = report.Consensus;
-        text.One("etcd_server_has_leader", MetricKind.Gauge,
-            "1 if this node has a leader, otherwise 0.", report.LoopAnswered ? Flag(now is { HasLeader: true }) : null);
-        text.One("etcd_server_is_leader", MetricKind.Gauge, "1 if this node is the leader, otherwise 0.", report.LoopAnswered ? Flag(now?.Role == NodeRole.Leader) : null);
-        text.One("etcd_server_is_learner", MetricKind.Gauge, "1 if this member is a learner, otherwise 0.", now is null ? null : Flag(now.Role == NodeRole.Learner));
+        text.Flag(
+            "etcd_server_has_leader", "1 if this node has a leader, otherwise 0.", report.LoopAnswered ? now is { HasLeader: true } : null);
+        text.Flag(
+            "etcd_server_is_leader", "1 if this node is the leader, otherwise 0.",
+            report.LoopAnswered ? now?.Role == NodeRole.Leader : null);
+        text.Flag(
+            "etcd_server_is_learner", "1 if this member is a learner, otherwise 0.", now is null ? null : now.Role == NodeRole.Learner);
         text.One("etcd_server_leader_changes_seen_total", MetricKind.Counter, "Leader changes seen by this node.", report.LeaderChanges);
         text.One(
             "etcd_server_slow_apply_total", MetricKind.Counter, "Batches of committed entries that took longer than 100 ms to apply.",
@@ -99,28 +102,21 @@ internal static class EtcdMetrics
     private static void WritePeers(MetricsText text, NodeReport report, string own)
     {
         var peers = report.Consensus?.Peers ?? [];
-        text.Family("etcd_network_active_peers", MetricKind.Gauge, "1 if the peer is connected, otherwise 0.");
-        foreach (var peer in peers)
-            text.Sample(Flag(peer.IsConnected), "Local", own, "Remote", Hex(peer.Member));
-        text.Family("etcd_network_peer_sent_bytes_total", MetricKind.Counter, "Bytes sent to this peer.");
-        foreach (var peer in peers)
-            text.Sample(peer.BytesSent, "To", Hex(peer.Member));
-        text.Family("etcd_network_peer_received_bytes_total", MetricKind.Counter, "Bytes received from this peer.");
-        foreach (var peer in peers)
-            text.Sample(peer.BytesReceived, "From", Hex(peer.Member));
-        text.Family("etcd_network_peer_sent_failures_total", MetricKind.Counter,
-            "Messages dropped because the peer was not connected or its send queue was full.");
-        foreach (var peer in peers)
-            text.Sample(peer.FramesDropped + peer.FramesUndeliverable, "To", Hex(peer.Member));
-        text.Family("etcd_network_peer_round_trip_time_seconds", MetricKind.Histogram, "Round-trip time to the peer.");
-        foreach (var peer in peers)
-        {
-            if (peer.RoundTrips is { } trips)
-                text.Sample(trips, "To", Hex(peer.Member));
-        }
+        var links = new MetricSeries<PeerReport>(text, peers, peer => ["Local", own, "Remote", Hex(peer.Member)]);
+        var senders = new MetricSeries<PeerReport>(text, peers, peer => ["From", Hex(peer.Member)]);
+        var receivers = new MetricSeries<PeerReport>(text, peers, peer => ["To", Hex(peer.Member)]);
+        links.Write(
+            "etcd_network_active_peers", MetricKind.Gauge, "1 if the peer is connected, otherwise 0.",
+            peer => MetricsText.Bit(peer.IsConnected));
+        receivers.Write("etcd_network_peer_sent_bytes_total", MetricKind.Counter, "Bytes sent to this peer.", peer => peer.BytesSent);
+        senders.Write(
+            "etcd_network_peer_received_bytes_total", MetricKind.Counter, "Bytes received from this peer.", peer => peer.BytesReceived);
+        receivers.Write(
+            "etcd_network_peer_sent_failures_total", MetricKind.Counter,
+            "Messages dropped because the peer was not connected or its send queue was full.",
+            peer => peer.FramesDropped + peer.FramesUndeliverable);
+        receivers.WriteHistograms("etcd_network_peer_round_trip_time_seconds", "Round-trip time to the peer.", peer => peer.RoundTrips);
     }
 
     private static string Hex(ulong id) => id.ToString("x", CultureInfo.InvariantCulture);
-
-    private static double Flag(bool holds) => holds ? 1 : 0;
 }

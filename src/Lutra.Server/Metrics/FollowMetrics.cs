@@ -14,23 +14,21 @@ internal static class FollowMetrics
         Gauge(
             "lutra_follow_lag_revisions", "The source's newest known revision minus that of this node.",
             copy?.SourceRevision is { } newest ? Math.Max(0, newest - copy.Revision) : null);
-        Gauge(
+        text.Flag(
             "lutra_follow_failing", "1 if this node cannot read the source or apply its changes, otherwise 0.",
-            Bit(copy is null ? null : copy.Failure is not null || copy.Phase == FollowPhases.Diverged || !copy.Configured));
-        Gauge(
+            copy is null ? null : copy.Failure is not null || copy.Phase == FollowPhases.Diverged || !copy.Configured);
+        text.Flag(
             "lutra_follow_copying", "1 while a snapshot of the source is loaded, otherwise 0.",
-            Bit(copy is null ? null : copy.Phase == FollowPhases.Copying));
+            copy is null ? null : copy.Phase == FollowPhases.Copying);
         Gauge("lutra_follow_obstacles", "Obstacles to a takeover; reported by the leader.", copy?.Obstacles.Length);
         Gauge(
             "lutra_follow_equal_timestamp_seconds", "Unix time at which the hashes were last equal, or 0 if never.",
             copy is null ? null : copy.LastEqual?.Time.ToUnixTimeSeconds() ?? 0);
-        Gauge(
+        text.Flag(
             "lutra_follow_keys_differ", "1 if the last comparison found a key that differs, otherwise 0.",
-            Bit(copy is null ? null : copy.LastComparison?.Outcome == ComparisonOutcomes.KeysDiffer));
-        Gauge("lutra_follow_source_answers", "After a takeover: 1 while the former source responds, otherwise 0.", Bit(any?.SourceAnswers));
+            copy is null ? null : copy.LastComparison?.Outcome == ComparisonOutcomes.KeysDiffer);
+        text.Flag("lutra_follow_source_answers", "After a takeover: 1 while the former source responds, otherwise 0.", any?.SourceAnswers);
 
         void Gauge(string name, string help, double? value) => text.One(name, MetricKind.Gauge, help, value);
     }
-
-    private static double? Bit(bool? isSet) => isSet is null ? null : isSet.Value ? 1 : 0;
 }

@@ -14,25 +14,23 @@ internal static class GrpcMetrics
 
     public static void Write(MetricsText text, GrpcCounters counters)
     {
-        text.Family("grpc_server_started_total", MetricKind.Counter, "RPCs started.");
-        foreach (var method in counters.InOrder)
-            text.Sample(method.Started.Value, "grpc_method", method.Method, "grpc_service", method.Service, "grpc_type", method.Type);
+        var methods = new MetricSeries<GrpcMethodCounters>(text, counters.InOrder, LabelsOf);
+        methods.Write("grpc_server_started_total", MetricKind.Counter, "RPCs started.", method => method.Started.Value);
         text.Family("grpc_server_handled_total", MetricKind.Counter, "RPCs completed, by status code.");
         foreach (var method in counters.InOrder)
         {
             for (var code = 0; code < CodeNames.Length; code++)
-                text.Sample(method.Handled((GrpcStatusCode)code), "grpc_code", CodeNames[code], "grpc_method", method.Method, "grpc_service", method.Service, "grpc_type", method.Type);
+                text.Sample(method.Handled((GrpcStatusCode)code), ["grpc_code", CodeNames[code], .. LabelsOf(method)]);
         }
 
-        text.Family("grpc_server_msg_received_total", MetricKind.Counter, "gRPC messages received from clients.");
-        foreach (var method in counters.InOrder)
-            text.Sample(method.MessagesReceived.Value, "grpc_method", method.Method, "grpc_service", method.Service, "grpc_type", method.Type);
-        text.Family("grpc_server_msg_sent_total", MetricKind.Counter, "gRPC messages sent to clients.");
-        foreach (var method in counters.InOrder)
-            text.Sample(method.MessagesSent.Value, "grpc_method", method.Method, "grpc_service", method.Service, "grpc_type", method.Type);
-        text.Family("grpc_server_handling_seconds", MetricKind.Histogram, "RPC duration, for methods that have been called.");
-        foreach (var method in counters.InOrder.Where(method => method is { Started.Value: > 0, Duration: not null }))
-            text.Sample(method.Duration!.Read(), "grpc_method", method.Method, "grpc_service", method.Service, "grpc_type", method.Type);
+        methods.Write(
+            "grpc_server_msg_received_total", MetricKind.Counter, "gRPC messages received from clients.",
+            method => method.MessagesReceived.Value);
+        methods.Write(
+            "grpc_server_msg_sent_total", MetricKind.Counter, "gRPC messages sent to clients.", method => method.MessagesSent.Value);
+        methods.WriteHistograms(
+            "grpc_server_handling_seconds", "RPC duration, for methods that have been called.",
+            method => method.Started.Value > 0 ? method.Duration?.Read() : null);
         text.One("etcd_network_client_grpc_received_bytes_total", MetricKind.Counter, "Bytes received from gRPC clients.", counters.ReceivedBytes.Value);
         text.One("etcd_network_client_grpc_sent_bytes_total", MetricKind.Counter, "Bytes sent to gRPC clients.", counters.SentBytes.Value);
         text.One(
@@ -40,11 +38,8 @@ internal static class GrpcMetrics
             counters.Of("/etcdserverpb.Watch/Watch") is { } watch ? watch.Started.Value - Ended(watch) : null);
     }
 
-    private static long Ended(GrpcMethodCounters method)
-    {
-        var ended = 0L;
-        for (var code = 0; code < CodeNames.Length; code++)
-            ended += method.Handled((GrpcStatusCode)code);
-        return ended;
-    }
+    private static string[] LabelsOf(GrpcMethodCounters method) =>
+        ["grpc_method", method.Method, "grpc_service", method.Service, "grpc_type", method.Type];
+
+    private static long Ended(GrpcMethodCounters method) => Enum.GetValues<GrpcStatusCode>().Sum(method.Handled);
 }

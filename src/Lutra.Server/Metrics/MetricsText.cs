@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using System.Text.Json;
 using Lutra.Storage.Measures;
 
 namespace Lutra.Server.Metrics;
@@ -26,6 +27,11 @@ internal sealed class MetricsText(bool openMetrics)
 
     public string ContentType => openMetrics ? OpenMetricsType : PrometheusType;
 
+    public static double Bit(bool isSet) => isSet ? 1 : 0;
+
+    /// <summary>The name of an enum's member in snake case, as labels have it.</summary>
+    public static string NameOf(Enum value) => JsonNamingPolicy.SnakeCaseLower.ConvertName(value.ToString());
+
     /// <summary>Writes a family with one value and no labels; without a sample if the value is null.</summary>
     public void One(string name, MetricKind kind, string help, double? value)
     {
@@ -33,6 +39,9 @@ internal sealed class MetricsText(bool openMetrics)
         if (value is { } known)
             Sample(known);
     }
+
+    /// <summary>Writes a gauge that is 1 or 0; without a sample if it is unknown.</summary>
+    public void Flag(string name, string help, bool? isSet) => One(name, MetricKind.Gauge, help, isSet is null ? null : Bit(isSet.Value));
 
     /// <summary>Writes a family with one histogram and no labels.</summary>
     public void One(string name, string help, DurationCounts counts)
@@ -47,7 +56,7 @@ internal sealed class MetricsText(bool openMetrics)
         family = name;
         var announced = openMetrics && kind == MetricKind.Counter && name.EndsWith(TotalSuffix, StringComparison.Ordinal) ? name[..^TotalSuffix.Length] : name;
         text.Append("# HELP ").Append(announced).Append(' ').Append(Escape(help, withQuotes: openMetrics)).Append('\n');
-        text.Append("# TYPE ").Append(announced).Append(' ').Append(TypeOf(kind)).Append('\n');
+        text.Append("# TYPE ").Append(announced).Append(' ').Append(NameOf(kind)).Append('\n');
     }
 
     /// <param name="labels">Alternating names and values.</param>
@@ -96,11 +105,4 @@ internal sealed class MetricsText(bool openMetrics)
 
     // OpenMetrics requires a decimal point in bounds.
     private static string Bound(double seconds) => seconds.ToString("0.0####", CultureInfo.InvariantCulture);
-
-    private static string TypeOf(MetricKind kind) => kind switch
-    {
-        MetricKind.Counter => "counter",
-        MetricKind.Gauge => "gauge",
-        _ => "histogram",
-    };
 }

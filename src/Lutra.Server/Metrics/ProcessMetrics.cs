@@ -13,11 +13,11 @@ internal sealed class ProcessMetrics
     {
         text.One("process_cpu_seconds_total", MetricKind.Counter, "Processor time used, in user and system mode.", Environment.CpuUsage.TotalTime.TotalSeconds);
         text.One("process_resident_memory_bytes", MetricKind.Gauge, "Resident memory size.", Environment.WorkingSet);
-        text.One("process_virtual_memory_bytes", MetricKind.Gauge, "Virtual memory size; Linux only.", VirtualBytes());
+        text.One("process_virtual_memory_bytes", MetricKind.Gauge, "Virtual memory size; Linux only.", ReadProc(VirtualBytes));
         text.One("process_start_time_seconds", MetricKind.Gauge, "When the process started, in Unix time.", startSeconds);
-        text.One("process_open_fds", MetricKind.Gauge, "Open file descriptors; Linux only.", OpenFiles());
+        text.One("process_open_fds", MetricKind.Gauge, "Open file descriptors; Linux only.", ReadProc(OpenFiles));
         text.One("process_max_fds", MetricKind.Gauge, "Maximum number of open file descriptors; Linux only.", OpenFileLimit.Current());
-        text.One("os_fd_used", MetricKind.Gauge, "etcd's name for process_open_fds.", OpenFiles());
+        text.One("os_fd_used", MetricKind.Gauge, "etcd's name for process_open_fds.", ReadProc(OpenFiles));
         text.One("os_fd_limit", MetricKind.Gauge, "etcd's name for process_max_fds.", OpenFileLimit.Current());
         text.One("dotnet_gc_heap_bytes", MetricKind.Gauge, "Size of the managed heap at the last garbage collection.", GC.GetGCMemoryInfo().HeapSizeBytes);
         text.One("dotnet_gc_allocated_bytes_total", MetricKind.Counter, "Bytes allocated on the managed heap.", GC.GetTotalAllocatedBytes());
@@ -39,29 +39,20 @@ internal sealed class ProcessMetrics
         return (process.StartTime.ToUniversalTime() - DateTime.UnixEpoch).TotalSeconds;
     }
 
-    private static double? VirtualBytes()
+    // The first number is the total size in pages.
+    private static double VirtualBytes() =>
+        double.Parse(File.ReadAllText("/proc/self/statm").Split(' ')[0], CultureInfo.InvariantCulture) * Environment.SystemPageSize;
+
+    // Without the descriptor that reads the folder.
+    private static double OpenFiles() => Directory.EnumerateFileSystemEntries("/proc/self/fd").Count() - 1;
+
+    private static double? ReadProc(Func<double> read)
     {
         try
         {
-            // The first number is the total size in pages.
-            return OperatingSystem.IsLinux()
-                ? double.Parse(File.ReadAllText("/proc/self/statm").Split(' ')[0], CultureInfo.InvariantCulture) * Environment.SystemPageSize
-                : null;
+            return OperatingSystem.IsLinux() ? read() : null;
         }
         catch (Exception noneLeft) when (noneLeft is IOException or UnauthorizedAccessException or FormatException)
-        {
-            return null;
-        }
-    }
-
-    private static double? OpenFiles()
-    {
-        try
-        {
-            // Without the descriptor that reads the folder.
-            return OperatingSystem.IsLinux() ? Directory.EnumerateFileSystemEntries("/proc/self/fd").Count() - 1 : null;
-        }
-        catch (Exception noneLeft) when (noneLeft is IOException or UnauthorizedAccessException)
         {
             return null;
         }

@@ -35,7 +35,7 @@ internal static class StoreMetrics
         {
             // The other errors come from the keyspace and never fail a proposal.
             if (failure.Count > 0 || failure.Error is LutraError.Unavailable or LutraError.Overloaded or LutraError.OutcomeUnknown or LutraError.NoSpace)
-                text.Sample(failure.Count, "reason", NameOf(failure.Error));
+                text.Sample(failure.Count, "reason", MetricsText.NameOf(failure.Error));
         }
     }
 
@@ -90,7 +90,4 @@ internal static class StoreMetrics
         text.One("lutra_memtable_bytes", MetricKind.Gauge, "Size of the entries not yet flushed to a table.", tables?.MemtableBytes);
         text.One("lutra_database_bytes", MetricKind.Gauge, "Total size of tables and memtables.", tables is null ? null : tables.TableBytes + tables.MemtableBytes);
     }
-
-    private static string NameOf(LutraError error) => string.Concat(error.ToString().Select((letter, at) =>
-        char.IsUpper(letter) ? $"{(at > 0 ? "_" : "")}{char.ToLowerInvariant(letter)}" : letter.ToString()));
 }
