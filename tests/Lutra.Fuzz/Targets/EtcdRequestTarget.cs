@@ -6,8 +6,8 @@ using Lutra.Server.Etcd;
 using Lutra.Server.Etcd.Cluster;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Kv;
-using Lutra.Server.Etcd.Leases;
 using Lutra.Server.Etcd.Watches;
+using Lutra.Server.Etcd.Wire;
 using Lutra.Server.Transport.Http2;
 using V3 = Lutra.Protocol.Etcd;
 
@@ -34,9 +34,12 @@ internal sealed class EtcdRequestTarget : FuzzTarget
         (V3.DeleteRangeRequest.Descriptor, static (target, message) => target.Delete(message)),
         (V3.TxnRequest.Descriptor, static (target, message) => target.Transaction(message)),
         (V3.CompactionRequest.Descriptor, static (target, message) =>
-            target.Agree(V3.CompactionRequest.Parser, message, CompactProto.Read(message), (revision, request) => revision.Value == request.Revision)),
+            target.Agree(
+                V3.CompactionRequest.Parser, message, ProtoReader.FirstNumberOf(message),
+                (revision, request) => revision == request.Revision)),
         (V3.LeaseKeepAliveRequest.Descriptor, static (target, message) =>
-            target.Agree(V3.LeaseKeepAliveRequest.Parser, message, KeepAliveStream.LeaseOf(message), (lease, request) => lease == request.ID)),
+            target.Agree(
+                V3.LeaseKeepAliveRequest.Parser, message, ProtoReader.FirstNumberOf(message), (lease, request) => lease == request.ID)),
         Generated(V3.WatchRequest.Parser, static request =>
         {
             if (request.CreateRequest is { } create)
@@ -76,7 +79,8 @@ internal sealed class EtcdRequestTarget : FuzzTarget
             return;
         var form = input[1] % Forms;
         var body = Bed(() => Body(input.AsSpan(2), form));
-        using var requests = new GrpcMessageReader(body, accounts.Embedded, form % 4 is 1 or 2 ? GrpcEncoding.Gzip : GrpcEncoding.Identity, MessageBytesMax, counters: null, isShort: input[0] % 2 == 0);
+        using var requests = new GrpcMessageReader(
+            body, accounts.Embedded, isGzip: form % 4 is 1 or 2, MessageBytesMax, counters: null, isShort: input[0] % 2 == 0);
         var read = methods[input[0] % methods.Length].Read;
         if (input[0] % 2 == 0)
         {

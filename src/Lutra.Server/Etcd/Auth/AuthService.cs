@@ -1,6 +1,5 @@
 using System.Text;
 using Google.Protobuf;
-using Google.Protobuf.Collections;
 using Lutra.Keyspace.Auth;
 using Lutra.Protocol.Etcd;
 using Lutra.Server.Calls.Auth;
@@ -100,7 +99,7 @@ internal static class AuthService
         if (request.Role == AuthState.Root)
             reply.Perm.Add(new V3.Permission { PermType = V3.Permission.Types.Type.Readwrite, RangeEnd = ByteString.CopyFrom(0) });
         else
-            Fill(reply.Perm, role);
+            reply.Perm.AddRange(role.Permissions.Select(ToMessage));
         return reply;
     }
 
@@ -168,14 +167,12 @@ internal static class AuthService
             : throw new GrpcException(GrpcStatusCode.InvalidArgument, "lutra: the hashed password is not base64");
     }
 
-    private static void Fill(RepeatedField<V3.Permission> target, RoleDescription role)
+    private static V3.Permission ToMessage(Permission permission) => new()
     {
-        foreach (var permission in role.Permissions)
-        {
-            var shown = new V3.Permission { PermType = (V3.Permission.Types.Type)permission.Kind, Key = ByteString.CopyFrom(permission.Range.From.Span) };
-            if (permission.Range.End is { } end)
-                shown.RangeEnd = end.IsEmpty ? ByteString.CopyFrom(0) : ByteString.CopyFrom(end.Span);
-            target.Add(shown);
-        }
-    }
+        PermType = (V3.Permission.Types.Type)permission.Kind,
+        Key = ByteString.CopyFrom(permission.Range.From.Span),
+        RangeEnd = permission.Range.End is not { } end ? ByteString.Empty
+            : end.IsEmpty ? ByteString.CopyFrom(0)
+            : ByteString.CopyFrom(end.Span),
+    };
 }

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Google.Protobuf;
-using Google.Protobuf.Collections;
 using Lutra.Node.Model;
 using Lutra.Node.Peers.Messages;
 using Lutra.Protocol.Etcd;
@@ -30,9 +29,8 @@ internal static class ClusterService
         // Wait until this node has applied every change that was acknowledged before the request.
         if (request.Linearizable)
             await call.Node.UpToDateAsync(call.Cancellation);
-        var reply = new V3.MemberListResponse { Header = Header(call) };
-        Fill(call, reply.Members, await call.Node.MembersAsync(call.Cancellation));
-        return reply;
+        var current = await call.Node.MembersAsync(call.Cancellation);
+        return new V3.MemberListResponse { Header = Header(call), Members = { ToMessages(call, current) } };
     }
 
     private static async ValueTask<IMessage> AddAsync(EtcdCall call, V3.MemberAddRequest request)
@@ -48,8 +46,7 @@ internal static class ClusterService
         // has caught up.
         var promotion = request.IsLearner ? MemberPromotion.Manual : MemberPromotion.Automatic;
         var added = await ChangeAsync(call, new ChangeWithUrls(new AddMember(urls.PeerAddress, Promotion: promotion), urls.ToString()));
-        var reply = new V3.MemberAddResponse { Header = Header(call) };
-        Fill(call, reply.Members, added.Members);
+        var reply = new V3.MemberAddResponse { Header = Header(call), Members = { ToMessages(call, added.Members) } };
         var id = ParseId(added.Member);
         reply.Member = reply.Members.FirstOrDefault(member => member.ID == id)?.Clone();
         return reply;
@@ -63,9 +60,7 @@ internal static class ClusterService
         // etcd's error for removing the last voter, whatever learners there are.
         var isLast = !member.IsLearner && members.Count(other => !other.IsLearner) == 1;
         var removed = await ChangeAsync(call, new RemoveMember(FormatId(request.ID)), isLast ? EtcdErrors.NotEnoughStartedMembers : null);
-        var reply = new V3.MemberRemoveResponse { Header = Header(call) };
-        Fill(call, reply.Members, removed.Members);
-        return reply;
+        return new V3.MemberRemoveResponse { Header = Header(call), Members = { ToMessages(call, removed.Members) } };
     }
 
     private static async ValueTask<IMessage> UpdateAsync(EtcdCall call, V3.MemberUpdateRequest request)
@@ -76,22 +71,19 @@ internal static class ClusterService
         if (members.Any(other => other.Id != member.Id && HasOneOf(call, other, urls)))
             throw new GrpcException(EtcdErrors.PeerUrlExists);
         await MoveAsync(call, member, urls);
-        var reply = new V3.MemberUpdateResponse { Header = Header(call) };
-        Fill(call, reply.Members, await call.Node.MembersAsync(call.Cancellation));
-        return reply;
+        var current = await call.Node.MembersAsync(call.Cancellation);
+        return new V3.MemberUpdateResponse { Header = Header(call), Members = { ToMessages(call, current) } };
     }
 
     private static async ValueTask<IMessage> PromoteAsync(EtcdCall call, V3.MemberPromoteRequest request)
     {
-        var member = await FindAsync(call, request.ID);
+        var member = Find((await call.Node.MembersAsync(call.Cancellation)).Members, request.ID);
         if (!member.IsLearner)
             throw new GrpcException(EtcdErrors.MemberNotLearner);
         if (!member.HasStarted)
             throw new GrpcException(EtcdErrors.LearnerNotReady);
         var promoted = await ChangeAsync(call, new PromoteMember(FormatId(request.ID)), EtcdErrors.LearnerNotReady);
-        var reply = new V3.MemberPromoteResponse { Header = Header(call) };
-        Fill(call, reply.Members, promoted.Members);
-        return reply;
+        return new V3.MemberPromoteResponse { Header = Header(call), Members = { ToMessages(call, promoted.Members) } };
     }
 
     private static async ValueTask MoveAsync(EtcdCall call, ClusterMember member, MemberUrls urls)
@@ -125,29 +117,24 @@ internal static class ClusterService
         }
     }
 
-    private static async ValueTask<ClusterMember> FindAsync(EtcdCall call, ulong id) => Find((await call.Node.MembersAsync(call.Cancellation)).Members, id);
-
     private static ClusterMember Find(ImmutableArray<ClusterMember> members, ulong id) =>
         members.FirstOrDefault(member => ParseId(member.Id) == id) ?? throw new GrpcException(EtcdErrors.MemberNotFound);
 
     // etcd leaves the revision out of these headers.
     private static V3.ResponseHeader Header(EtcdCall call) => call.HeaderAt(Revision.None).ToMessage();
 
-    private static void Fill(EtcdCall call, RepeatedField<V3.Member> target, MemberList members)
-    {
-        foreach (var member in members.Members.OrderBy(member => ParseId(member.Id)))
+    private static IEnumerable<V3.Member> ToMessages(EtcdCall call, MemberList members) =>
+        from member in members.Members
+        orderby ParseId(member.Id)
+        let urls = UrlsOf(call, member)
+        select new V3.Member
         {
-            var urls = UrlsOf(call, member);
-            target.Add(new V3.Member
-            {
-                ID = ParseId(member.Id),
-                IsLearner = IsShownAsLearner(member),
-                Name = urls.Name,
-                PeerURLs = { urls.Peer.Select(url => url.ToString()) },
-                ClientURLs = { urls.Client.Select(url => url.ToString()) },
-            });
-        }
-    }
+            ID = ParseId(member.Id),
+            IsLearner = IsShownAsLearner(member),
+            Name = urls.Name,
+            PeerURLs = { urls.Peer.Select(url => url.ToString()) },
+            ClientURLs = { urls.Client.Select(url => url.ToString()) },
+        };
 
     private static MemberUrls UrlsOf(EtcdCall call, ClusterMember member) => PeerUrls.Of(member, call.Api.HasTls, call.Api.Node.Options);
 

@@ -10,11 +10,12 @@ namespace Lutra.Server.Etcd.Grpc;
 /// Reads messages from a request's body: u8 compressed flag, u32 big-endian length, message (gRPC over HTTP/2, "Length-Prefixed-Message").
 /// A small message is admitted when it has arrived, a large one before the client may send it.
 /// </summary>
-/// <param name="encoding">The value of <c>grpc-encoding</c>.</param>
+/// <param name="isGzip">Whether <c>grpc-encoding</c> allows compressed messages.</param>
 /// <param name="messageSizeBytesMax">The size limit before and after decompression, checked before memory is allocated.</param>
 /// <param name="isShort">Whether the call ends soon. Otherwise its messages are charged, because nobody can wait for their memory.</param>
 internal sealed class GrpcMessageReader(
-    IRequestBody body, ClientAccount client, GrpcEncoding encoding, int messageSizeBytesMax, GrpcMethodCounters? counters, bool isShort) : MessageReader, IDisposable
+    IRequestBody body, ClientAccount client, bool isGzip, int messageSizeBytesMax, GrpcMethodCounters? counters, bool isShort)
+    : MessageReader, IDisposable
 {
     private const int PrefixBytes = 5;
 
@@ -110,7 +111,7 @@ internal sealed class GrpcMessageReader(
         if (prefix[0] > 1)
             throw new GrpcException(GrpcStatusCode.Internal, $"grpc: invalid compressed flag {prefix[0]}");
         isCompressed = prefix[0] == 1;
-        if (isCompressed && encoding != GrpcEncoding.Gzip)
+        if (isCompressed && !isGzip)
             throw new GrpcException(GrpcStatusCode.Internal, "grpc: compressed flag set with identity or empty encoding");
         var announced = BinaryPrimitives.ReadUInt32BigEndian(prefix[1..]);
         return announced <= messageSizeBytesMax ? (int)announced : throw TooLarge(announced, messageSizeBytesMax);

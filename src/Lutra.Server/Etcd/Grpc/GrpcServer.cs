@@ -51,7 +51,8 @@ internal sealed class GrpcServer(EtcdApi api, ILogger logger)
             var method = MethodOf(call);
             var client = call.Connection.Client;
             client.LatestRequest = method.Path;
-            using var requests = new GrpcMessageReader(call.Body, client, EncodingOf(call, reply), api.Options.MessageSizeBytesMax, counters, method.IsShort);
+            using var requests = new GrpcMessageReader(
+                call.Body, client, IsGzip(call, reply), api.Options.MessageSizeBytesMax, counters, method.IsShort);
             deadline = DeadlineOf(call, method);
             if (method is SingleRequestMethod)
                 await requests.ReadOnlyMessageAsync(deadline?.Token ?? call.Aborted);
@@ -97,18 +98,15 @@ internal sealed class GrpcServer(EtcdApi api, ILogger logger)
             api.Services.Contains(service) ? $"unknown method {Shown(path[(slash + 1)..])} for service {service}" : $"unknown service {Shown(service)}");
     }
 
-    private static GrpcEncoding EncodingOf(GrpcStream call, GrpcMessageWriter reply)
+    // Of requests. Replies are never compressed: clients do not ask for it, and it costs more than it saves.
+    private static bool IsGzip(GrpcStream call, GrpcMessageWriter reply)
     {
-        switch (call.Find("grpc-encoding"))
-        {
-            case null or "identity":
-                return GrpcEncoding.Identity;
-            case "gzip":
-                return GrpcEncoding.Gzip;
-            case var other:
-                reply.Headers = encodingHeaders;
-                throw new GrpcException(GrpcStatusCode.Unimplemented, $"grpc: Decompressor is not installed for grpc-encoding \"{Shown(other)}\"");
-        }
+        var encoding = call.Find("grpc-encoding");
+        if (encoding is null or "identity" or "gzip")
+            return encoding == "gzip";
+        reply.Headers = encodingHeaders;
+        throw new GrpcException(
+            GrpcStatusCode.Unimplemented, $"grpc: Decompressor is not installed for grpc-encoding \"{Shown(encoding)}\"");
     }
 
     /// <returns>Null: no deadline, or a short call would hardly reach it. A timer for each call costs more than some calls.</returns>

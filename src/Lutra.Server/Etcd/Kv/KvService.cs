@@ -90,8 +90,9 @@ internal static class KvService
         return RunAsync(call, transaction, OptionsFor(isSerializable));
     }
 
+    // The field physical is ignored: compacted revisions are refused at once, and merges remove their data later.
     private static async ValueTask CompactAsync(EtcdCall call, ReadOnlyMemory<byte> request) =>
-        SendHeader(call, await call.Node.CompactAsync(CompactProto.Read(request), call.Cancellation));
+        SendHeader(call, await call.Node.CompactAsync(new Revision(ProtoReader.FirstNumberOf(request)), call.Cancellation));
 
     private static ValueTask RunAsync(EtcdCall call, Operation operation, ReadOptions read = default)
     {

@@ -56,7 +56,7 @@ internal sealed class KeepAliveStream(EtcdCall call)
         {
             while (await requests.ReadAsync(stop))
             {
-                var lease = LeaseOf(requests.Message);
+                var lease = ProtoReader.FirstNumberOf(requests.Message);
                 var header = call.Header();
                 var isCharged = call.Client.TryChargeSpare(RenewalBytes);
                 var renewal = RenewAsync(lease, isCharged ? RenewalBytes : 0, stop);
@@ -100,22 +100,6 @@ internal sealed class KeepAliveStream(EtcdCall call)
         {
             call.Client.Release(chargedBytes);
         }
-    }
-
-    /// <summary>Reads <c>LeaseKeepAliveRequest</c>.</summary>
-    public static long LeaseOf(ReadOnlyMemory<byte> message)
-    {
-        long lease = 0;
-        var source = new ProtoReader(message);
-        while (source.Next(out var type) is > 0 and var field)
-        {
-            if (field == 1)
-                lease = source.Number(type);
-            else
-                source.Skip(type);
-        }
-
-        return lease;
     }
 
     private void Write(in ReplyHeader header, long lease, long ttlSeconds)

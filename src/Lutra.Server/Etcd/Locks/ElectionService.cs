@@ -37,15 +37,12 @@ internal static class ElectionService
 
     private static async ValueTask<IMessage> ProclaimAsync(EtcdCall call, V3.ProclaimRequest request)
     {
-        var at = await PutAsync(call, Required(request.Leader), request.Value);
-        return new V3.ProclaimResponse { Header = call.HeaderAt(at).ToMessage() };
-    }
-
-    private static async ValueTask<Revision> PutAsync(EtcdCall call, V3.LeaderKey leader, ByteString value)
-    {
-        var result = await call.Node.TransactAsync(
-            new TransactionOperation([StillLeads(leader)], [new PutOperation(leader.Key.Memory, value.Memory, leader.Lease)], []), cancellationToken: call.Cancellation);
-        return result.Succeeded ? result.Revision : throw new GrpcException(GrpcStatusCode.Unknown, NotLeader);
+        var leader = Required(request.Leader);
+        var put = new PutOperation(leader.Key.Memory, request.Value.Memory, leader.Lease);
+        var result = await call.Node.TransactAsync(new([StillLeads(leader)], [put], []), cancellationToken: call.Cancellation);
+        return result.Succeeded
+            ? new V3.ProclaimResponse { Header = call.HeaderAt(result.Revision).ToMessage() }
+            : throw new GrpcException(GrpcStatusCode.Unknown, NotLeader);
     }
 
     private static async ValueTask LeaderAsync(EtcdCall call, ReadOnlyMemory<byte> request)

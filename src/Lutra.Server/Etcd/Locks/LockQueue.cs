@@ -1,5 +1,4 @@
-using System.Globalization;
-using System.Text;
+using Lutra.Abstractions.Keys;
 using Lutra.Protocol.Etcd;
 using Lutra.Server.Calls;
 using Lutra.Server.Etcd.Grpc;
@@ -23,7 +22,7 @@ internal sealed class LockQueue(EtcdCall call, ReadOnlyMemory<byte> name, long l
     private static readonly TimeSpan ClaimTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>The waiter's key: the name, a slash, the lease in hexadecimal.</summary>
-    public byte[] Key { get; } = [.. name.Span, (byte)'/', .. Encoding.ASCII.GetBytes(lease.ToString("x", CultureInfo.InvariantCulture))];
+    public byte[] Key { get; } = [.. name.Span, (byte)'/', .. LockKeys.SuffixOf(lease)];
 
     public long Lease => lease;
 

@@ -1,4 +1,3 @@
-using Lutra.Protocol.Etcd;
 using Lutra.Server.Etcd.Grpc;
 
 namespace Lutra.Server.Etcd.Wire;
@@ -12,6 +11,22 @@ internal ref struct ProtoReader(ReadOnlyMemory<byte> message)
     private readonly ReadOnlyMemory<byte> message = message;
     private int at;
 
+    /// <summary>Reads the number in field 1 of a message, and skips all other fields.</summary>
+    public static long FirstNumberOf(ReadOnlyMemory<byte> request)
+    {
+        long number = 0;
+        var source = new ProtoReader(request);
+        while (source.Next(out var type) is > 0 and var field)
+        {
+            if (field == 1)
+                number = source.Number(type);
+            else
+                source.Skip(type);
+        }
+
+        return number;
+    }
+
     /// <summary>
     /// Returns the number of the next field, or 0 at the end. Like all methods it throws <see cref="GrpcException"/> for malformed input.
     /// </summary>
@@ -24,7 +39,7 @@ internal ref struct ProtoReader(ReadOnlyMemory<byte> message)
         var field = tag >> 3;
         type = (ProtoType)(tag & 7);
         if (field is 0 or > int.MaxValue >> 3)
-            throw Malformed("illegal tag");
+            throw Malformed.Request("illegal tag");
         return (int)field;
     }
 
@@ -41,7 +56,7 @@ internal ref struct ProtoReader(ReadOnlyMemory<byte> message)
             throw WrongType();
         var length = ReadVarint();
         if (length > (ulong)(message.Length - at))
-            throw Malformed("unexpected EOF");
+            throw Malformed.Request("unexpected EOF");
         var bytes = message.Slice(at, (int)length);
         at += (int)length;
         return bytes;
@@ -71,7 +86,7 @@ internal ref struct ProtoReader(ReadOnlyMemory<byte> message)
     private void Pass(int count)
     {
         if (message.Length - at < count)
-            throw Malformed("unexpected EOF");
+            throw Malformed.Request("unexpected EOF");
         at += count;
     }
 
@@ -82,19 +97,17 @@ internal ref struct ProtoReader(ReadOnlyMemory<byte> message)
         for (var shift = 0; shift < 64; shift += 7)
         {
             if (at == bytes.Length)
-                throw Malformed("unexpected EOF");
+                throw Malformed.Request("unexpected EOF");
             var one = bytes[at++];
             value |= (ulong)(one & 0x7f) << shift;
             if (one < 0x80)
                 return value;
         }
 
-        throw Malformed("integer overflow");
+        throw Malformed.Request("integer overflow");
     }
 
-    private static GrpcException WrongType() => Malformed("wrong wire type");
-
-    private static GrpcException Malformed(string why) => new(GrpcStatusCode.Internal, $"grpc: error unmarshalling request: proto: {why}");
+    private static GrpcException WrongType() => Malformed.Request("wrong wire type");
 }
 
 /// <summary>protobuf's wire types.</summary>
