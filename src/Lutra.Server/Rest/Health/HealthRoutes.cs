@@ -4,6 +4,7 @@ using Lutra.Protocol.Json;
 using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
+using Lutra.Server.Rest.Replies;
 using Microsoft.AspNetCore.Http;
 
 namespace Lutra.Server.Rest.Health;
@@ -96,15 +97,8 @@ internal static class HealthRoutes
 
         foreach (var unknown in excluded.Order(StringComparer.Ordinal))
             lines.Append($"warn: there is no check {unknown} to exclude\n");
-        Answer(call.Http.Response, failed ? $"{lines}{name} check failed\n" : verbose ? $"{lines}ok\n" : "ok\n", failed);
-    }
-
-    private static void Answer(HttpResponse response, string text, bool failed)
-    {
-        var body = Encoding.UTF8.GetBytes(text);
-        response.StatusCode = failed ? StatusCodes.Status503ServiceUnavailable : StatusCodes.Status200OK;
-        response.ContentType = "text/plain; charset=utf-8";
-        response.ContentLength = body.Length;
-        System.Buffers.BuffersExtensions.Write(response.BodyWriter, body);
+        var text = failed ? $"{lines}{name} check failed\n" : verbose ? $"{lines}ok\n" : "ok\n";
+        call.Http.Response.StatusCode = failed ? StatusCodes.Status503ServiceUnavailable : StatusCodes.Status200OK;
+        RestOutput.Send(call.Http.Response, "text/plain; charset=utf-8", Encoding.UTF8.GetBytes(text));
     }
 }

@@ -67,7 +67,7 @@ internal static class KeyRoutes
         if (result is not DeleteResult done)
             return;
         call.SetRevision(done.Revision);
-        var previous = delete.ReturnPrevious ? done.Previous.ToBodies() : null;
+        var previous = delete.ReturnPrevious ? done.Previous.Select(KeyValueMapping.ToBody).ToArray() : null;
         call.Reply(new DeleteReply(done.Revision.Value, done.Deleted, previous), LutraJson.Lenient.DeleteReply);
     }
 

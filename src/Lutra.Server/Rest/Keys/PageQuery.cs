@@ -24,7 +24,9 @@ internal static class PageQuery
             RestCall.CheckKeySize(after.Length);
             if (sort != SortTarget.Key)
                 throw new RefusedException(Problem.Malformed("'after' only works in key order. Omit 'sort'."));
-            range = descending ? EndBefore(range, after) : StartBehind(range, after);
+            if (range.End is not { } end)
+                throw new RefusedException(Problem.Malformed("'key' selects a single key, so 'after' cannot be combined with it."));
+            range = descending ? EndBefore(range, end, after) : StartBehind(range, after);
         }
 
         return new RangeOperation(
@@ -41,26 +43,15 @@ internal static class PageQuery
             new Revision(query.Number("max_create_revision")));
     }
 
-    public static KeyRange RangeOf(QueryParameters query) =>
-        KeyRangeParser.Of(
-            query.Bytes("key", "key_base64"), query.Bytes("prefix", "prefix_base64"), query.Bytes("from", "from_base64"), query.Bytes("to", "to_base64"))
-        ?? KeyRange.All;
+    public static KeyRange RangeOf(QueryParameters query) => KeyRangeParser.Of(query) ?? KeyRange.All;
 
-    private static KeyRange StartBehind(KeyRange range, byte[] after)
-    {
-        if (range.IsSingleKey)
-            throw SingleKey();
-        return range.From.Span.SequenceCompareTo(after) > 0 ? range : range with { From = RangePager.KeyAfter(after) };
-    }
+    private static KeyRange StartBehind(KeyRange range, byte[] after) =>
+        range.From.Span.SequenceCompareTo(after) > 0 ? range : range with { From = RangePager.KeyAfter(after) };
 
-    private static KeyRange EndBefore(KeyRange range, byte[] after)
+    private static KeyRange EndBefore(KeyRange range, ReadOnlyMemory<byte> end, byte[] after)
     {
-        if (range.End is not { } end)
-            throw SingleKey();
         if (after.Length == 0)
             throw new RefusedException(Problem.Malformed("'after' must not be empty in descending order. Omit it to start at the last key."));
         return end.IsEmpty || end.Span.SequenceCompareTo(after) > 0 ? range with { End = after } : range;
     }
-
-    private static RefusedException SingleKey() => new(Problem.Malformed("'key' selects a single key, so 'after' cannot be combined with it."));
 }

@@ -1,3 +1,4 @@
+using Lutra.Abstractions.Operations;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Requests;
 
@@ -45,17 +46,5 @@ internal readonly record struct PutLease(long Number, Revision? GrantedAt)
     }
 
     /// <summary>Revokes a new lease; for when the put was certainly not applied.</summary>
-    public async ValueTask TakeBackAsync(ILutraClient node)
-    {
-        if (GrantedAt is null)
-            return;
-        try
-        {
-            await node.RevokeLeaseAsync(Number, CancellationToken.None);
-        }
-        catch (LutraException)
-        {
-            // It expires by itself.
-        }
-    }
+    public ValueTask TakeBackAsync(ILutraClient node) => GrantedAt is null ? default : ExpiringPut.RevokeAsync(node, Number);
 }

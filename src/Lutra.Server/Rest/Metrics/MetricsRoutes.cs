@@ -1,5 +1,6 @@
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Metrics;
+using Lutra.Server.Rest.Replies;
 using Lutra.Tls;
 
 namespace Lutra.Server.Rest.Metrics;
@@ -42,9 +43,6 @@ internal static class MetricsRoutes
             node.Lifecycle.LogQueue.Dropped.Lines);
         call.Api.HttpMetrics.Write(text);
         call.Api.ProcessMetrics.Write(text);
-        var body = text.ToBytes();
-        call.Http.Response.ContentType = text.ContentType;
-        call.Http.Response.ContentLength = body.Length;
-        System.Buffers.BuffersExtensions.Write(call.Http.Response.BodyWriter, body);
+        RestOutput.Send(call.Http.Response, text.ContentType, text.ToBytes());
     }
 }

@@ -1,5 +1,6 @@
 using Lutra.Protocol.Http;
 using Lutra.Server.Calls.Auth;
+using Lutra.Server.Rest.Replies;
 
 namespace Lutra.Server.Rest.OpenApi;
 
@@ -13,10 +14,7 @@ internal static class OpenApiRoutes
     private static Task GetAsync(RestCall call)
     {
         call.RequireNoQuery();
-        var response = call.Http.Response;
-        response.ContentType = MediaTypes.Json;
-        response.ContentLength = Document.Length;
-        System.Buffers.BuffersExtensions.Write(response.BodyWriter, Document);
+        RestOutput.Send(call.Http.Response, MediaTypes.Json, Document);
         return Task.CompletedTask;
     }
 

@@ -22,9 +22,7 @@ internal sealed class JsonBuffer
     public void Send(HttpResponse response, string contentType)
     {
         Writer.Flush();
-        response.ContentType = contentType;
-        response.ContentLength = bytes.WrittenCount;
-        response.BodyWriter.Write(bytes.WrittenSpan);
+        RestOutput.Send(response, contentType, bytes.WrittenSpan);
     }
 
     private sealed class PoolPolicy : IPooledObjectPolicy<JsonBuffer>

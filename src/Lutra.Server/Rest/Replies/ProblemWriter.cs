@@ -42,10 +42,10 @@ internal static class ProblemWriter
             headers.ETag = string.Create(CultureInfo.InvariantCulture, $"\"{revision}\"");
 
         headers.Append("Vary", "Accept");
-        if (asText)
-            Send(response, "text/plain; charset=utf-8", Encoding.UTF8.GetBytes(AsText(problem)));
-        else
-            Send(response, MediaTypes.Problem, JsonSerializer.SerializeToUtf8Bytes(AsJson(problem, http.Request.Scheme), LutraJson.Lenient.ProblemBody));
+        var body = asText
+            ? Encoding.UTF8.GetBytes(AsText(problem))
+            : JsonSerializer.SerializeToUtf8Bytes(AsJson(problem, http.Request.Scheme), LutraJson.Lenient.ProblemBody);
+        RestOutput.Send(response, asText ? "text/plain; charset=utf-8" : MediaTypes.Problem, body);
     }
 
     private static bool Prefers(HttpRequest request, string mediaType)
@@ -74,14 +74,4 @@ internal static class ProblemWriter
         Size = problem.Size,
         Option = problem.Option,
     };
-
-    private static void Send(HttpResponse response, string contentType, byte[] body)
-    {
-        response.ContentType = contentType;
-        response.ContentLength = body.Length;
-        response.BodyWriter.Write(body);
-    }
-
-    private static void Write(this System.IO.Pipelines.PipeWriter writer, ReadOnlySpan<byte> bytes) =>
-        System.Buffers.BuffersExtensions.Write(writer, bytes);
 }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using Lutra.Server.Calls.Results;
 using Lutra.Server.Transport.Http2;
 using Microsoft.AspNetCore.Http;
@@ -8,6 +9,14 @@ namespace Lutra.Server.Rest.Replies;
 internal sealed class RestOutput(HttpResponse response, string contentType) : ResponseOutput
 {
     public SegmentedBuffer Body { get; } = new();
+
+    /// <summary>Writes a whole body, with its length.</summary>
+    public static void Send(HttpResponse target, string mediaType, ReadOnlySpan<byte> body)
+    {
+        target.ContentType = mediaType;
+        target.ContentLength = body.Length;
+        target.BodyWriter.Write(body);
+    }
 
     public override async ValueTask<bool> FlushAsync(CancellationToken cancellationToken)
     {

@@ -36,12 +36,7 @@ internal static class JsonErrorText
             : message;
     }
 
-    private static string FirstQuoted(string message)
-    {
-        var (first, last) = (message.IndexOf('\''), message.LastIndexOf('\''));
-        var end = first < 0 ? -1 : message.IndexOf('\'', first + 1);
-        return end < 0 || end > last ? "?" : Quoted.Of(message.AsSpan(first + 1, end - first - 1));
-    }
+    private static string FirstQuoted(string message) => message.Split('\'', 3) is [_, var name, _] ? Quoted.Of(name) : "?";
 
     private static string Place(JsonException fault)
     {

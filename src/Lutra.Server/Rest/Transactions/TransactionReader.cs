@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Text;
 using Lutra.Protocol.Transactions;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Requests;
@@ -45,7 +44,7 @@ internal sealed class TransactionReader(RestFaceOptions options)
             "<" => CompareResult.Less,
             _ => throw Refused($"'is' must be =, !=, > or <, not {Quoted.Of(body.Is)}."),
         };
-        var value = Bytes(body.Value, body.ValueBase64, "value");
+        var value = KeyRangeParser.Bytes(body.Value, body.ValueBase64, "value");
         (CompareTarget Target, long Number)?[] numbers =
         [
             body.Version is { } version ? (CompareTarget.Version, version) : null,
@@ -73,11 +72,11 @@ internal sealed class TransactionReader(RestFaceOptions options)
 
     private PutOperation Read(PutBody body)
     {
-        var key = Bytes(body.Key, body.KeyBase64, "key");
+        var key = KeyRangeParser.Bytes(body.Key, body.KeyBase64, "key");
         if (key is null or { Length: 0 })
             throw new RefusedException(Problem.KeyRequired);
         RestCall.CheckKeySize(key.Length);
-        var value = Bytes(body.Value, body.ValueBase64, "value");
+        var value = KeyRangeParser.Bytes(body.Value, body.ValueBase64, "value");
         if (value is null && !body.IgnoreValue)
             throw Refused("A put needs a value, or ignore_value.");
         AddValue(value ?? []);
@@ -98,19 +97,7 @@ internal sealed class TransactionReader(RestFaceOptions options)
         new Revision(NotNegative(body.MaxCreateRevision, "max_create_revision")));
 
     private static KeyRange RangeOf(RangeBody body, string what) =>
-        KeyRangeParser.Of(
-            Bytes(body.Key, body.KeyBase64, "key"),
-            Bytes(body.Prefix, body.PrefixBase64, "prefix"),
-            Bytes(body.From, body.FromBase64, "from"),
-            Bytes(body.To, body.ToBase64, "to"))
-        ?? throw Refused($"A {what} needs a key, a prefix (\"\" for all keys), or 'from' and 'to'.");
-
-    private static byte[]? Bytes(string? text, byte[]? base64, string name)
-    {
-        if (text is not null && base64 is not null)
-            throw Refused($"Give '{name}' or '{name}_base64', not both.");
-        return text is null ? base64 : Encoding.UTF8.GetBytes(text);
-    }
+        KeyRangeParser.Of(body) ?? throw Refused($"A {what} needs a key, a prefix (\"\" for all keys), or 'from' and 'to'.");
 
     private static long NotNegative(long number, string name) =>
         number >= 0 ? number : throw Refused($"'{name}' must be at least 0, not {number}.");

@@ -57,9 +57,7 @@ internal static class RoleRoutes
 
     private static Task RevokeAsync(RestCall call)
     {
-        var query = call.ParseQuery(RangeParameters);
-        var range = RangeOf(
-            query.Bytes("key", "key_base64"), query.Bytes("prefix", "prefix_base64"), query.Bytes("from", "from_base64"), query.Bytes("to", "to_base64"));
+        var range = RangeOf(KeyRangeParser.Of(call.ParseQuery(RangeParameters)));
         return AuthRoutes.ChangeAsync(call, new RevokePermission(PathNames.First(call), range));
     }
 
@@ -72,23 +70,15 @@ internal static class RoleRoutes
             PermissionNames.ReadWrite => PermissionKind.ReadWrite,
             _ => throw new RefusedException(Problem.Malformed($"'kind' must be read, write or readwrite, not {Quoted.Of(kindName)}.")),
         };
-        return new Permission(kind, RangeOf(
-            Bytes(body.Key, body.KeyBase64, "key"), Bytes(body.Prefix, body.PrefixBase64, "prefix"), Bytes(body.From, body.FromBase64, "from"), Bytes(body.To, body.ToBase64, "to")));
+        return new Permission(kind, RangeOf(KeyRangeParser.Of(body)));
     }
 
     // A permission cannot begin at the empty key, so it begins at the smallest one.
-    private static KeyRange RangeOf(byte[]? key, byte[]? prefix, byte[]? from, byte[]? to)
+    private static KeyRange RangeOf(KeyRange? given)
     {
-        var range = KeyRangeParser.Of(key, prefix, from, to)
+        var range = given
             ?? throw new RefusedException(Problem.Malformed("A permission needs a key, a prefix (\"\" for all keys), or 'from' and 'to'."));
         return range.From.IsEmpty ? new KeyRange(Permission.Everything.From, range.End) : range;
-    }
-
-    private static byte[]? Bytes(string? text, byte[]? base64, string name)
-    {
-        if (text is not null && base64 is not null)
-            throw new RefusedException(Problem.Malformed($"Give '{name}' or '{name}_base64', not both."));
-        return text is null ? base64 : Encoding.UTF8.GetBytes(text);
     }
 
     public static PermissionBody ToBody(Permission permission)

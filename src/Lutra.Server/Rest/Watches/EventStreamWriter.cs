@@ -53,12 +53,9 @@ internal sealed class EventStreamWriter(RestCall call)
             return;
 
         // JSON without line breaks fits into one data line.
-        var message = new ArrayBufferWriter<byte>();
-        Encoding.ASCII.GetBytes($"event: {WatchMessages.Error}\ndata: ", message);
-        using (var writer = new Utf8JsonWriter(message, LutraJson.WriterOptions))
-            JsonSerializer.Serialize(writer, ProblemWriter.AsJson(problem, call.Http.Request.Scheme), LutraJson.Lenient.ProblemBody);
-        message.Write("\n\n"u8);
-        await call.Http.Response.BodyWriter.WriteAsync(message.WrittenMemory, cancellationToken);
+        var json = JsonSerializer.Serialize(ProblemWriter.AsJson(problem, call.Http.Request.Scheme), LutraJson.Lenient.ProblemBody);
+        var message = Encoding.UTF8.GetBytes($"event: {WatchMessages.Error}\ndata: {json}\n\n");
+        await call.Http.Response.BodyWriter.WriteAsync(message, cancellationToken);
     }
 
     /// <summary>Each message is a <see cref="WatchReply"/> with all changes of a revision, so that a client can resume after its id.</summary>

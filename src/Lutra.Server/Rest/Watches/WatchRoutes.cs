@@ -92,29 +92,15 @@ internal static class WatchRoutes
 
     private static WatchOperation Read(RestCall call, QueryParameters query)
     {
-        var range = KeyRangeParser.Of(
-            query.Bytes("key", "key_base64"), query.Bytes("prefix", "prefix_base64"), query.Bytes("from", "from_base64"), query.Bytes("to", "to_base64"));
-        var (noPuts, noDeletes) = (false, false);
-        foreach (var filter in query.Texts("filter"))
-        {
-            switch (filter)
-            {
-                case "no_puts":
-                    noPuts = true;
-                    break;
-                case "no_deletes":
-                    noDeletes = true;
-                    break;
-                default:
-                    throw new RefusedException(Problem.Malformed($"'filter' must be no_puts or no_deletes, not {Quoted.Of(filter)}."));
-            }
-        }
-
+        var range = KeyRangeParser.Of(query) ?? KeyRange.All;
+        if (query.Texts("filter").FirstOrDefault(filter => filter is not ("no_puts" or "no_deletes")) is { } unknown)
+            throw new RefusedException(Problem.Malformed($"'filter' must be no_puts or no_deletes, not {Quoted.Of(unknown)}."));
+        var (noPuts, noDeletes) = (query.Texts("filter").Contains("no_puts"), query.Texts("filter").Contains("no_deletes"));
         var seconds = query.Number("progress_seconds", ProgressSecondsDefault);
         if (seconds is < 1 or > ProgressSecondsMax)
             throw new RefusedException(Problem.Malformed($"'progress_seconds' must be from 1 to {ProgressSecondsMax}, not {seconds}."));
         return new WatchOperation(
-            range ?? KeyRange.All, FirstRevision(call, query), query.Flag("previous"), noPuts, noDeletes, TimeSpan.FromSeconds(seconds));
+            range, FirstRevision(call, query), query.Flag("previous"), noPuts, noDeletes, TimeSpan.FromSeconds(seconds));
     }
 
     // The header takes precedence: a browser reconnects with the original query.

@@ -25,13 +25,7 @@ internal static class WrongProtocolAnswer
             await connection.Transport.Output.WriteAsync(Encoding.ASCII.GetBytes(
                 $"HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Type: application/problem+json\r\nContent-Length: "
                 + $"{text.Length}\r\n\r\n{text}"), timeout);
-            var isOpen = true;
-            while (isOpen)
-            {
-                var read = await connection.Transport.Input.ReadAsync(timeout);
-                connection.Transport.Input.AdvanceTo(read.Buffer.End);
-                isOpen = !read.IsCompleted;
-            }
+            await connection.Transport.Input.CopyToAsync(Stream.Null, timeout);
         }
         catch (Exception ended) when (ended is IOException or OperationCanceledException)
         {
