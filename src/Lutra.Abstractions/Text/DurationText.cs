@@ -10,8 +10,8 @@ internal static class DurationText
 
     private const NumberStyles Decimal = NumberStyles.AllowDecimalPoint;
 
-    private static readonly (string Unit, double Seconds)[] Units =
-        [("ms", 1e-3), ("us", 1e-6), ("ns", 1e-9), ("d", 86_400), ("h", 3600), ("m", 60), ("s", 1)];
+    private static readonly Dictionary<string, double> SecondsOfUnits =
+        new() { ["ns"] = 1e-9, ["us"] = 1e-6, ["ms"] = 1e-3, ["s"] = 1, ["m"] = 60, ["h"] = 3600, ["d"] = 86_400 };
 
     private static readonly SearchValues<char> Digits = SearchValues.Create("0123456789.");
 
@@ -49,19 +49,11 @@ internal static class DurationText
             if (digits <= 0 || !double.TryParse(rest[..digits], Decimal, CultureInfo.InvariantCulture, out var number))
                 return false;
             rest = rest[digits..];
-            var found = false;
-            foreach (var (unit, each) in Units)
-            {
-                if (!rest.StartsWith(unit, StringComparison.Ordinal))
-                    continue;
-                seconds += number * each;
-                rest = rest[unit.Length..];
-                found = true;
-                break;
-            }
-
-            if (!found)
+            var unit = rest.IndexOfAny(Digits) is >= 0 and var next ? rest[..next] : rest;
+            if (!SecondsOfUnits.TryGetValue(unit.ToString(), out var each))
                 return false;
+            seconds += number * each;
+            rest = rest[unit.Length..];
         }
 
         if (seconds > TimeSpan.FromDays(DaysMax).TotalSeconds)

@@ -56,15 +56,12 @@ internal sealed record StatusReply
 
     public required bool OutOfSpace { get; init; }
 
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? QuotaBytes { get; init; }
 
     /// <summary>The cluster's feature level, as far as the node has applied it. Null until the cluster is created.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? FeatureLevel { get; init; }
 
     /// <summary>A random id, in hexadecimal, that is new at each start of the node. Null until the cluster is created.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Run { get; init; }
 
     public IReadOnlyList<AlarmReply> Alarms { get; init; } = [];

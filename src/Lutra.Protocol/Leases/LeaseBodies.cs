@@ -1,4 +1,3 @@
-using System.Text.Json.Serialization;
 using Lutra.Protocol.Json;
 
 namespace Lutra.Protocol.Leases;
@@ -32,7 +31,6 @@ internal sealed record KeyName
 {
     public string? Key { get; init; }
 
-    [JsonPropertyName("key_base64")]
     public byte[]? KeyBase64 { get; init; }
 
     public static KeyName Of(ReadOnlySpan<byte> key) =>

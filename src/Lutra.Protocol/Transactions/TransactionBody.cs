@@ -1,4 +1,3 @@
-using System.Text.Json.Serialization;
 using Lutra.Protocol.Keys;
 
 namespace Lutra.Protocol.Transactions;
@@ -137,15 +136,11 @@ internal sealed record TransactionReply(long Revision, bool Succeeded, IReadOnly
 /// <summary>The result of one operation, under the operation's name.</summary>
 internal sealed record OperationReply
 {
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PutReply? Put { get; init; }
 
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PageReply? Get { get; init; }
 
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DeleteReply? Delete { get; init; }
 
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public TransactionReply? Txn { get; init; }
 }
