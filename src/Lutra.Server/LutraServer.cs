@@ -124,7 +124,6 @@ public sealed class LutraServer : IAsyncDisposable
             var hasTls = addresses.Clients is [{ AcceptsTls: true }, ..];
             var etcd = new EtcdApi(node, authenticator, options.Etcd, hasTls, drain.EndingStreams)
             {
-                Accounts = accounts,
                 Draining = drain.Draining,
                 SlowRequests = slowRequests,
             };
@@ -136,7 +135,6 @@ public sealed class LutraServer : IAsyncDisposable
             var pipeline = (AspNetServer)application.Services.GetRequiredService<IServer>();
             var api = new RestApi(node, authenticator, options.Rest, logger, drain.EndingStreams, drain.Draining)
             {
-                Accounts = accounts,
                 SlowRequests = slowRequests,
                 GrpcCounters = etcd.Counters,
                 Peers = new PeerStreamHandler(options.Rest.PeerDoor, logger, application.Lifetime.ApplicationStopping) { Upgraded = drain.Connections.Upgraded },

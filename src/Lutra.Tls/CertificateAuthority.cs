@@ -7,9 +7,6 @@ namespace Lutra.Tls;
 /// <summary>Creates a CA and issues certificates. The keys that it creates are on the elliptic curve P-256.</summary>
 internal sealed class CertificateAuthority : IDisposable
 {
-    private const string ServerUse = "1.3.6.1.5.5.7.3.1";
-    private const string ClientUse = "1.3.6.1.5.5.7.3.2";
-
     // Tolerates differing clocks.
     private static readonly TimeSpan Slack = TimeSpan.FromHours(1);
 
@@ -72,9 +69,9 @@ internal sealed class CertificateAuthority : IDisposable
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, true));
         var uses = new OidCollection();
         if (isServer)
-            uses.Add(new Oid(ServerUse));
+            uses.Add(new Oid(CertificateTrust.ServerUse));
         if (isClient)
-            uses.Add(new Oid(ClientUse));
+            uses.Add(new Oid(CertificateTrust.ClientUse));
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(uses, false));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, false));
         if (certificate.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault() is { } issuerKey)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using System.Text.Unicode;
+using Lutra.Abstractions.Keys;
 
 namespace Lutra.Abstractions.Text;
 
@@ -15,12 +16,7 @@ internal static class Content
     public static bool Same<T>(ImmutableArray<T> one, ImmutableArray<T> other)
         where T : IEquatable<T> => one.AsSpan().SequenceEqual(other.AsSpan());
 
-    public static int Hash(ReadOnlyMemory<byte> bytes)
-    {
-        var hash = new HashCode();
-        hash.AddBytes(bytes.Span);
-        return hash.ToHashCode();
-    }
+    public static int Hash(ReadOnlyMemory<byte> bytes) => KeyComparer.Instance.GetHashCode(bytes);
 
     /// <summary>Text in quotes; hexadecimal if it is not UTF-8 or has control characters. Long content is cut off.</summary>
     public static string Show(ReadOnlyMemory<byte> bytes)

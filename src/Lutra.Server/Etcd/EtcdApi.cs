@@ -41,7 +41,7 @@ internal sealed class EtcdApi
     /// <summary>Whether clients of members without recorded URLs use TLS.</summary>
     public bool HasTls { get; }
 
-    public ConnectionAccounts Accounts { get; init; }
+    public ConnectionAccounts Accounts { get; }
 
     public SlowRequestLog? SlowRequests { get; init; }
 

@@ -58,7 +58,7 @@ internal sealed class RestApi
 
     public ObjectPool<JsonBuffer> Buffers { get; } = JsonBuffer.CreatePool();
 
-    public ConnectionAccounts Accounts { get; init; }
+    public ConnectionAccounts Accounts { get; }
 
     public SlowRequestLog SlowRequests { get; init; }
 

@@ -56,7 +56,7 @@ internal static class ReflectionService
 
     private static V3.ServerReflectionResponse Answer(EtcdApi api, V3.ServerReflectionRequest request) => request.MessageRequestCase switch
     {
-        V3.ServerReflectionRequest.MessageRequestOneofCase.ListServices => List(api),
+        V3.ServerReflectionRequest.MessageRequestOneofCase.ListServices => new() { ListServicesResponse = List(api) },
         V3.ServerReflectionRequest.MessageRequestOneofCase.FileByFilename =>
             Describe(Files.FirstOrDefault(file => file.Name == request.FileByFilename), request.FileByFilename),
         V3.ServerReflectionRequest.MessageRequestOneofCase.FileContainingSymbol =>
@@ -68,12 +68,8 @@ internal static class ReflectionService
         _ => throw new GrpcException(GrpcStatusCode.InvalidArgument, "unknown reflection request"),
     };
 
-    private static V3.ServerReflectionResponse List(EtcdApi api)
-    {
-        var list = new V3.ListServiceResponse();
-        list.Service.AddRange(api.Services.Order(StringComparer.Ordinal).Select(name => new V3.ServiceResponse { Name = name }));
-        return new() { ListServicesResponse = list };
-    }
+    private static V3.ListServiceResponse List(EtcdApi api) =>
+        new() { Service = { api.Services.Order(StringComparer.Ordinal).Select(name => new V3.ServiceResponse { Name = name }) } };
 
     // The file and its imports.
     private static V3.ServerReflectionResponse Describe(FileDescriptor? file, string name)

@@ -32,7 +32,6 @@ internal readonly record struct EntityTags(bool IsAny, ImmutableArray<long> Revi
             return new EntityTags(true, []);
         var revisions = ImmutableArray.CreateBuilder<long>();
         var texts = ImmutableArray.CreateBuilder<string>();
-        var tags = 0;
         for (; !rest.IsEmpty; rest = rest.TrimStart(" \t"))
         {
             if (rest[0] == ',')
@@ -44,7 +43,7 @@ internal readonly record struct EntityTags(bool IsAny, ImmutableArray<long> Revi
             var isWeak = rest.StartsWith("W/");
             var tag = rest[(isWeak ? 2 : 0)..];
             var end = tag.StartsWith("\"") ? tag[1..].IndexOf('"') : -1;
-            if (end < 0 || ++tags > TagsMax)
+            if (end < 0 || texts.Count == TagsMax)
                 throw Malformed(header);
             texts.Add(tag.Slice(1, end).ToString());
             if (WholeNumber.TryParse(tag.Slice(1, end), out var revision) && revision > 0)
@@ -54,7 +53,7 @@ internal readonly record struct EntityTags(bool IsAny, ImmutableArray<long> Revi
                 throw Malformed(header);
         }
 
-        return tags > 0
+        return texts.Count > 0
             ? new EntityTags(false, revisions.DrainToImmutable()) { Texts = texts.DrainToImmutable() }
             : throw Malformed(header);
     }
