@@ -44,7 +44,7 @@ public static class LutraEndpoints
         var stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None;
         var authenticator = new Authenticator(auth ?? new AuthOptions());
         stopping.Register(authenticator.Dispose);
-        var api = new RestApi(node, authenticator, options ?? new RestFaceOptions(), logger, stopping);
+        var api = new RestApi(node, authenticator, (options ?? new RestFaceOptions()).For(node.Options), logger, stopping);
 
         var stopped = services.GetService<IHostApplicationLifetime>()?.ApplicationStopped ?? CancellationToken.None;
 

@@ -60,6 +60,21 @@ public sealed class MountTests
     }
 
     [Theory]
+    [InlineData(100_000, 100_001, 413)]
+    [InlineData(3_000_000, 2_000_000, 200)]
+    public async Task The_size_limit_of_the_node_applies(int limitBytes, int valueBytes, int status)
+    {
+        await using var node = await LutraNode.StartAsync(new() { InMemory = true, RequestSizeBytesMax = limitBytes });
+        await node.WaitUntilReadyAsync();
+        await using var application = await StartAsync(app => app.MapLutra(node).AllowAnonymous());
+        using var http = Client(application);
+        using var content = new ByteArrayContent(new byte[valueBytes]);
+        content.Headers.ContentType = new("application/octet-stream");
+        using var answer = await http.PutAsync("/key/a", content);
+        Assert.Equal(status, (int)answer.StatusCode);
+    }
+
+    [Theory]
     [InlineData("store")]
     [InlineData("/store/")]
     [InlineData("/")]
