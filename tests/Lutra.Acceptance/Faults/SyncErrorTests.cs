@@ -33,12 +33,9 @@ public sealed class SyncErrorTests
             struckLeaders += node == leader ? 1 : 0;
             var (calls, error) = kinds[point % kinds.Length];
             var nth = Tier.Pick(random.Next(1, NthMax), full: 1 + (point / kinds.Length % NthMax));
-            if (await StrikeAsync(cluster, node, calls, $"error={error}:when={nth}") is { } path)
-            {
-                struckTables += path.EndsWith(".table", StringComparison.Ordinal) ? 1 : 0;
-                figures.Waited(await cluster.WritableAsync());
-            }
-
+            var paths = await StrikeAsync(cluster, node, calls, $"error={error}:when={nth}");
+            struckTables += paths.Any(IsTable) ? 1 : 0;
+            figures.Waited(await cluster.WritableAsync());
             if (cluster.Process(node).HasExited)
                 cluster.Start(node);
             await cluster.ReadyAsync();
@@ -48,28 +45,30 @@ public sealed class SyncErrorTests
             $"{search.Done} failed syncs and writes, {struckLeaders} of a leader, {struckTables} of a table. {await work.JudgeAsync()}");
     }
 
-    // Returns the file with the injected error.
-    private static async Task<string?> StrikeAsync(LinkedCluster cluster, int node, string calls, string fault)
+    private static bool IsTable(string path) => path.EndsWith(".table", StringComparison.Ordinal);
+
+    // An unfinished table is written again, and the saved commit position may be too low.
+    private static bool IsDispensable(string path) => IsTable(path) || path.EndsWith("/log/committed", StringComparison.Ordinal);
+
+    // Returns the files with an injected error. Each thread counts its own calls, so there may be several.
+    private static async Task<string[]> StrikeAsync(LinkedCluster cluster, int node, string calls, string fault)
     {
         var process = cluster.Process(node);
-        string? path = null;
-        await using (var faulty = await FaultyCalls.AttachAsync(process.Id, calls, fault))
-        {
-            await cluster.UntilAsync(() => Task.FromResult((path = faulty.Struck()) is not null || process.HasExited));
+        await using var faulty = await FaultyCalls.AttachAsync(process.Id, calls, fault);
+        await cluster.UntilAsync(() => Task.FromResult(faulty.Struck() is not [] || process.HasExited));
+        await faulty.DetachAsync();
+        var paths = faulty.Struck();
+        if (paths.All(IsDispensable) && !process.HasExited)
+            return paths;
 
-            // The reason may appear in the log shortly after the thread's death.
-            path ??= faulty.Struck();
-        }
-
-        // Nothing depends on an unfinished table, which is written again. After any other error the node can promise nothing.
-        if (path?.EndsWith(".table", StringComparison.Ordinal) == true && !process.HasExited)
-            return path;
+        // After any other error the node can promise nothing.
         await process.ExitedAsync(LinkedCluster.Patience);
-        Assert.True(process.ExitCode != 0, $"After {fault} of {path}:\n{process.Output}");
+        var story = $"After {fault} of {string.Join(", ", paths)}:\n{process.Output}";
+        Assert.True(process.ExitCode != 0, story);
         Assert.True(
             process.Output.Contains("input/output error", StringComparison.OrdinalIgnoreCase) || process.Output.Contains("no space left", StringComparison.OrdinalIgnoreCase),
-            $"After {fault} of {path}:\n{process.Output}");
-        return path;
+            story);
+        return paths;
     }
 
     [Fact]

@@ -39,14 +39,20 @@ internal sealed partial class FaultyCalls : IAsyncDisposable
         return faulty;
     }
 
-    /// <summary>The file of the first failed call so far; null: none.</summary>
-    public string? Struck() => Injected().Match(ReadLog()) is { Success: true } found ? found.Groups[1].Value : null;
+    /// <summary>The files of the failed calls so far.</summary>
+    public string[] Struck() => [.. Injected().Matches(ReadLog()).Select(found => found.Groups[1].Value)];
 
-    public async ValueTask DisposeAsync()
+    /// <summary>No call fails after this.</summary>
+    public Task DetachAsync()
     {
         if (!strace.HasExited)
             strace.Kill();
-        await strace.WaitForExitAsync();
+        return strace.WaitForExitAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await DetachAsync();
         strace.Dispose();
         File.Delete(log);
     }
