@@ -15,7 +15,8 @@ internal sealed record ClusterSummary(string Headline, string Detail, IReadOnlyL
 
     public static ClusterSummary Of(ClusterView cluster, IReadOnlyList<PrefixShare> prefixes)
     {
-        ClusterFact[] facts = [.. FactsOf(cluster, prefixes)];
+        // A node that is in no cluster yet has no members, so nothing is known of their data, certificates or backups.
+        ClusterFact[] facts = cluster.Reports is [] ? [] : [.. FactsOf(cluster, prefixes)];
         return cluster.HasLeader
             ? new ClusterSummary($"Node {cluster.Own.Leader} is the leader", DetailOf(cluster), facts) { HasLeader = true }
             : new ClusterSummary(

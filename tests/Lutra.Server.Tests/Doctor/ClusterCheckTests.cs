@@ -321,6 +321,13 @@ public sealed class ClusterCheckTests
     }
 
     [Fact]
+    public void A_node_without_a_cluster_states_no_facts()
+    {
+        var waiting = View($"{Healthy},\"leader\":null,\"role\":\"waiting\"").Own;
+        Assert.Empty(ClusterSummary.Of(new ClusterView(waiting, [], OptionNames.Serve), []).Facts);
+    }
+
+    [Fact]
     public void The_headline_names_a_problem_before_the_leader()
     {
         Assert.Equal("Node 1 is the leader", Summary(Healthy, $"{Healthy},\"version\":\"0.1.0\"", Healthy).Headline);

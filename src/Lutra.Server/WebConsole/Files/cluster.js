@@ -61,7 +61,8 @@ export class ClusterPage {
       found.length > 0 && h('section', { 'data-key': 'found' }, h('ul', { class: 'findings' }, found.map(one => h('li', { class: one.level },
         h('span', { class: 'level' }, { problem: 'Problem', warning: 'Warning', note: 'Note' }[one.level]),
         h('div', {}, h('strong', {}, one.text), ' ', one.advice, one.command && h('code', {}, one.command)))))),
-      h('section', { 'data-key': 'answers' }, h('dl', { class: 'answers' }, cluster.facts.map(({ name, text }) => h('div', {}, h('dt', {}, name), h('dd', {}, text))))),
+      cluster.facts.length > 0 && h('section', { 'data-key': 'answers' },
+        h('dl', { class: 'answers' }, cluster.facts.map(({ name, text }) => h('div', {}, h('dt', {}, name), h('dd', {}, text))))),
       this.renderCharts(cluster),
       this.renderMembers(cluster),
       this.renderStore(cluster));
