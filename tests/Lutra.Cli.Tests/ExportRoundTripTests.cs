@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Text;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Tests.BadInput;
@@ -103,7 +104,7 @@ public sealed class ExportRoundTripTests : IAsyncLifetime
         var (lines, after) = (new StringBuilder(), "");
         do
         {
-            var query = $"revision={source.Node.Revision}&after_base64={Uri.EscapeDataString(after)}";
+            var query = $"revision={source.Node.Revision}&after_base64={Base64Url.EncodeToString(Convert.FromBase64String(after))}";
             var piece = JsonNode.Parse(await http.GetStringAsync(new Uri($"http://{source.Address}/console/export?{query}")))!;
             lines.Append((string?)piece["lines"]);
             after = (string?)piece["last"];
