@@ -10,7 +10,7 @@ public sealed class AspireTests
     public async Task An_app_host_runs_three_nodes_and_keeps_their_data_for_its_next_run()
     {
         using var user = new UserFolder();
-        await user.BuildAsync("AppHost");
+        await BuildAsync(user);
         foreach (var before in new[] { 0, 3 })
         {
             var output = await user.RunAsync(AppHost(user));
@@ -30,12 +30,21 @@ public sealed class AspireTests
     public async Task A_published_application_takes_the_endpoints_from_a_parameter()
     {
         using var user = new UserFolder();
-        await user.BuildAsync("AppHost");
+        await BuildAsync(user);
         await user.RunAsync([.. AppHost(user), "--publisher", "manifest", "--output-path", user.PathOf("manifest.json")]);
         var resources = JsonNode.Parse(File.ReadAllText(user.PathOf("manifest.json")))!["resources"]!;
         Assert.Equal("{store.connectionString}", (string?)resources["web"]!["env"]!["ConnectionStrings__store"]);
         Assert.Equal("{store-endpoints.value}", (string?)resources["store"]!["connectionString"]);
         Assert.Null(resources["store-1"]);
+    }
+
+    // An app host takes the orchestrator and the dashboard from Aspire's command line.
+    private static async Task BuildAsync(UserFolder user)
+    {
+        await user.RunAsync("dotnet", "tool", "install", "Aspire.Cli", "--version=17.0.0", "--tool-path=tools");
+        await user.BuildAsync(
+            "AppHost", $"AspireCliPath={user.PathOf("tools/aspire")}", $"ASPIRE_HOME={user.PathOf("aspire")}",
+            "ASPIRE_CLI_TELEMETRY_OPTOUT=true");
     }
 
     // Without telemetry, update checks or the machine's container runtime.

@@ -27,10 +27,11 @@ internal sealed class UserFolder : IDisposable
     public string PathOf(string name) => Path.Combine(Root, name);
 
     /// <summary>Builds one of the programs in the folder Apps.</summary>
-    public Task BuildAsync(string app)
+    /// <param name="variables">As NAME=value.</param>
+    public Task BuildAsync(string app, params string[] variables)
     {
         FolderCopy.Make(Path.Combine(Repository.Root(), "tests", "Lutra.Acceptance", "Packages", "Apps"), Root);
-        return RunAsync("dotnet", "build", app, "--disable-build-servers");
+        return RunAsync([.. variables, "dotnet", "build", app, "--disable-build-servers"]);
     }
 
     /// <param name="command">May begin with variables, as NAME=value.</param>
