@@ -27,7 +27,7 @@ public sealed partial class FindingCodeTests
     private static IEnumerable<string> Codes(Regex pattern, string text) => pattern.Matches(text).Select(found => found.Groups[1].Value);
 
     // The first argument of a finding, or the first item of a tuple from which one is made.
-    [GeneratedRegex(@"(?:new Finding|=> new|=> )\(\s*""(\w+)"",")]
+    [GeneratedRegex(@"(?:new Finding|=>\s+new|=> )\(\s*""(\w+)"",")]
     private static partial Regex Creation();
 
     [GeneratedRegex(@"^\| `(\w+)` \|[^|]+\| (?:problem|warning|note) \| [^|]{20,} \|$", RegexOptions.Multiline)]
