@@ -40,12 +40,15 @@ public sealed class CrashTests
             run: (fixture, random) =>
             {
                 fixture.Open();
-                for (var i = 0; i < 5; i++)
+
+                // Each flush adds at most one blob table, and the keys decide when the first ones are merged.
+                for (var flushes = 0; flushes < 5 || fixture.BlobPaths.Count == flushes; flushes++)
                 {
+                    Assert.InRange(flushes, 0, 20);
                     fixture.Batch(random, puts: 3, valueBytesMax: 200);
                     fixture.FlushAll();
                 }
-                Assert.InRange(fixture.BlobPaths.Count, 1, 4);
+                Assert.NotEmpty(fixture.BlobPaths);
             },
             check: (fixture, _) => Assert.True(fixture.Store.Durable.Index >= fixture.Flushed.LastOrDefault().Index));
         Assert.True(crashes > 70, $"{crashes} operations");
