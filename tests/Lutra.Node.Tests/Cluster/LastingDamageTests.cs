@@ -124,6 +124,14 @@ public sealed class LastingDamageTests
     }
 
     [Fact]
+    public void A_lease_that_cannot_expire_has_at_most_its_time_to_live_left()
+    {
+        var cluster = WithLeasedKeys(damaged: "\u0007l0700", ttlSeconds: 3);
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(6));
+        Assert.Equal(3, cluster.Leader!.Loop!.Replica!.State.Leases.Peek(7)?.RemainingSeconds);
+    }
+
+    [Fact]
     public void A_single_node_frees_other_blobs_beside_a_damaged_one()
     {
         var cluster = Started(3, 1, DamageFixture.Small);
@@ -147,10 +155,10 @@ public sealed class LastingDamageTests
         Assert.Contains(node.LogLines, line => line.Text.Contains("No other member has a copy", StringComparison.Ordinal));
     }
 
-    private static SimulatedCluster WithLeasedKeys(string damaged)
+    private static SimulatedCluster WithLeasedKeys(string damaged, long ttlSeconds = 10)
     {
         var cluster = Started(3, 1, DamageFixture.Small);
-        Assert.True(TryWrite(cluster, new GrantLeaseCommand(7, 10)));
+        Assert.True(TryWrite(cluster, new GrantLeaseCommand(7, ttlSeconds)));
         foreach (var keys in Enumerable.Range(0, 1500).Chunk(100))
         {
             var puts = keys.Select(key => new PutOperation(Bytes($"l{key:0000}"), Bytes($"value {key}"), 7));

@@ -135,7 +135,7 @@ internal sealed class LeaseExpiry(
         if (window.IsProposed(question.Lease))
             return question.Renews ? null : LeaseAnswer.Left(lease.TtlSeconds, 0);
         if (!question.Renews)
-            return LeaseAnswer.Left(lease.TtlSeconds, Math.Max(0, lease.DueMillis - clock.NowMillis) / 1000);
+            return LeaseAnswer.Left(lease.TtlSeconds, Math.Clamp((lease.DueMillis - clock.NowMillis) / 1000, 0, lease.TtlSeconds));
         if (lease.IsCheckpointed)
         {
             // The renewal must be in the log before the holder hears of it, or the next leader could expire the lease.
